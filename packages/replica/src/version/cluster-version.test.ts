@@ -99,7 +99,7 @@ describe('a new cluster', () => {
     await all.finish(
       Promise.all([1, 2].map(async (each) => all.member(each).clusterVersion.raiseIfNew(all.call))),
     );
-    assert.equal(leader.clusterVersion.current, 5);
+    assert.equal(leader.clusterVersion.current, 6);
     assert.equal(leader.status().lastIndex, before + 1);
   });
 
@@ -195,7 +195,7 @@ describe('an upgraded cluster', () => {
     assert.deepEqual(all.versions, [5, 5, 5]);
     assert.deepEqual(all.formats, [5, 5, 5]);
     await all.run(2, {});
-    assert.equal(all.member(2).directory.formatVersion, 5);
+    assert.equal(all.member(2).directory.formatVersion, 6);
   });
 
   test('of version 3 keeps it until its last member is upgraded', async () => {

@@ -36,7 +36,7 @@ const kindsOfVersion2: ReadonlySet<string | undefined> = new Set([
 ]);
 const kindsOfVersion3: ReadonlySet<string | undefined> = new Set(['expireLeases', 'switchNilext']);
 /** The version that ends an upgrade. "The raise" is the one to this version: an earlier release may make its own. */
-export const raisedVersion = 5;
+export const raisedVersion = 6;
 /** The format of a directory whose cluster version was never raised. */
 const commonFormat = 2;
 
@@ -204,7 +204,7 @@ function versionOf(data: Uint8Array): number {
 function versionOfBody(body: Command['body']): number {
   if (body?.$case === 'leaseGrant' && body.leaseGrant.forKeys !== undefined) return 4;
   if (body?.$case === 'raiseVersion') {
-    if (body.raiseVersion.historyStart !== undefined) return 5;
+    if (body.raiseVersion.historyStart !== undefined) return Math.max(body.raiseVersion.version, 5);
     return Math.max(body.raiseVersion.version, body.raiseVersion.hasDefaultRetention === undefined ? 3 : 4);
   }
   if (body?.$case === 'putMany' && body.putMany.predecessors !== undefined) return 5;

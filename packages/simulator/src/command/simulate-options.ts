@@ -48,7 +48,7 @@ export function parseSimulateOptions(argv: readonly string[]): SimulateOptions {
       new Option(
         '--versions <start>',
         'start on this release, on any earlier one, or on that of a version',
-      ).choices(['current', 'mixed', '1', '2', '3', '4']),
+      ).choices(['current', 'mixed', '1', '2', '3', '4', '5']),
     )
     .option('--faults <kinds>', `"none", "all" at once, or some of: ${faultKinds.join(', ')}`, faultsOf)
     .option('--duration <ms>', 'simulated time until the faults end', integerOf)

@@ -37,19 +37,19 @@ function release(atMs: number, target: number, to: Release): Fault {
 
 test('some seeds start on each earlier release, and most on this one', () => {
   const olds = Array.from({ length: 100 }, (_, seed) => drawPlan(seed, {}).versions?.old);
-  assert.deepEqual(new Set(olds), new Set([1, 2, 3, 4, undefined]));
+  assert.deepEqual(new Set(olds), new Set([1, 2, 3, 4, 5, undefined]));
   assert(olds.filter((old) => old === undefined).length > 70);
 });
 
 test('the clients of a new cluster write in sessions', async () => {
-  assert.match(await traceOf(null, []), /the cluster has version 5[^]*c0 .*session and sequence/);
+  assert.match(await traceOf(null, []), /the cluster has version 6[^]*c0 .*session and sequence/);
 });
 
 test('a client writes without a session until the raise, which follows a rollback and the last upgrade', async () => {
   const steps = [release(900, 0, 'new'), release(1000, 1, 'new'), release(1100, 0, 'old')];
   // The client asks for a session again five seconds after a refusal.
   const trace = await traceOf(1, [...steps, release(1200, 2, 'new'), release(2000, 0, 'new')], 3500);
-  const [before = '', ...after] = trace.split('the cluster has version 5');
+  const [before = '', ...after] = trace.split('the cluster has version 6');
   assert.match(
     before,
     /c0 +put .* is answered[^]*from new to old[^]*n1 +changes its release from old to new/,
@@ -63,7 +63,7 @@ test('an old member that joins after the raise gets no message until it is upgra
   const trace = await traceOf(3, [...upgrades, { atMs: 2500, kind: 'membership', change: 'add-learner' }]);
   const [whileOld = '', upgraded = ''] = trace.split(/n4 +changes its release from old to new/);
   const reachesJoined = /reaches n(?![123]:)/;
-  assert.match(whileOld, /has version 3[^]*has version 5[^]*n4 +starts/);
+  assert.match(whileOld, /has version 3[^]*has version 6[^]*n4 +starts/);
   assert.doesNotMatch(whileOld, reachesJoined);
   assert.match(upgraded, reachesJoined);
 });

@@ -4,7 +4,7 @@ import type { Fault, Release } from './fault.ts';
 import type { RunPlan, VersionPlan } from './plan.ts';
 
 /** `mixed` starts on any earlier release, and a number on the release of that version. `current` has no old member. */
-export type VersionChoice = 'current' | 'mixed' | '1' | '2' | '3' | '4';
+export type VersionChoice = 'current' | 'mixed' | '1' | '2' | '3' | '4' | '5';
 
 /** The share of seeds that start on an earlier release. */
 const mixedChance = 0.2;
@@ -19,9 +19,9 @@ export function drawVersions(
   users: number,
 ): VersionPlan | undefined {
   const isMixed = random.chance(mixedChance);
-  const drawn = random.pick([1, 2, 3, 4] as const);
+  const drawn = random.pick([1, 2, 3, 4, 5] as const);
   if (choice === 'current' || (choice === undefined && !isMixed)) return undefined;
-  const wanted = ({ mixed: drawn, 1: 1, 2: 2, 3: 3, 4: 4 } as const)[choice ?? 'mixed'];
+  const wanted = ({ mixed: drawn, 1: 1, 2: 2, 3: 3, 4: 4, 5: 5 } as const)[choice ?? 'mixed'];
   const old = mode === 'nilext' && wanted === 1 ? 2 : wanted;
   return {
     old,

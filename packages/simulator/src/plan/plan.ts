@@ -127,7 +127,7 @@ export type PlanLimits = {
 /** A cluster that is founded with an earlier release. */
 export type VersionPlan = {
   /** The version of that release. */
-  readonly old: 1 | 2 | 3 | 4;
+  readonly old: 1 | 2 | 3 | 4 | 5;
   /** Whether the run has users, which need version 2 from the start. */
   readonly hasUsers: boolean;
   /** See `VersionPolicy`. */

@@ -32,9 +32,9 @@ test('a held cluster version is shown, and raised by the command', async (contex
   await assert.rejects(member.client.roles.add('readers'), { code: 'cluster-version-too-low' });
 
   assert.match(await run('cluster-version', 'raise'), /from 1 to 5\nYou can no longer roll back/);
-  assert.deepEqual(JSON.parse(await run('cluster-version', 'raise', '--json')), { version: 5, previous: 5 });
-  assert.equal((await member.client.clusterVersion()).version, 5);
-  assert.match(await run('cluster-version'), /^cluster version 5, the highest/m);
-  assert.equal(JSON.parse(await run('status', '--json')).clusterVersion, 5);
+  assert.deepEqual(JSON.parse(await run('cluster-version', 'raise', '--json')), { version: 6, previous: 6 });
+  assert.equal((await member.client.clusterVersion()).version, 6);
+  assert.match(await run('cluster-version'), /^cluster version 6, the highest/m);
+  assert.equal(JSON.parse(await run('status', '--json')).clusterVersion, 6);
   await member.client.roles.add('readers');
 });

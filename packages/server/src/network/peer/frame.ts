@@ -27,7 +27,7 @@ export type Frame = { readonly type: FrameType; readonly payload: Buffer };
 /** Four bytes of length, four of checksum, one of type. DESIGN.md has the diagram. */
 export const frameHeaderBytes = 9;
 
-/** The largest payload before the greeting is complete. A Hello fits. */
+/** The largest payload before the greeting is complete. A Hello fits, with the longest lineage. */
 export const greetingMaxBytes = 48 * 1024;
 
 /** The largest payload. A batch with one entry of the largest configurable size fits. */

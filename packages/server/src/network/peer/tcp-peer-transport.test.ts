@@ -71,10 +71,10 @@ async function playedConversation(host: PeerHost): Promise<RawPeer> {
 test('a member that wants to join learns that it is too old for the cluster', async () => {
   const host = await open(1n);
   const options = { links: new PlainLinks(false), clock: new ManualClock(), timeoutMs: 1, signal: undefined };
-  host.requiredVersion = 5;
-  assert.equal((await inquire(host.url, options)).memberId, n1);
   host.requiredVersion = 6;
-  await assert.rejects(inquire(host.url, options), /its cluster has version 6, .*; upgrade this member/);
+  assert.equal((await inquire(host.url, options)).memberId, n1);
+  host.requiredVersion = 7;
+  await assert.rejects(inquire(host.url, options), /its cluster has version 7, .*; upgrade this member/);
 });
 
 test("members receive their peers' messages in order", async () => {
@@ -239,7 +239,7 @@ const garbage: readonly [string, Buffer, RegExp][] = [
   [
     'an HTTP request',
     Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'),
-    /a frame claims 1195725856 bytes, at most 1024/,
+    /a frame claims 1195725856 bytes, at most 49152/,
   ],
   ['zeros', Buffer.alloc(64), /unknown type 0/],
   ['a batch before any hello', Buffer.from('000000004b0bbe3703', 'hex'), /batch frame/],
