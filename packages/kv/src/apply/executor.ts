@@ -207,7 +207,7 @@ export class Executor {
   }
 
   *#run(body: CommandBody, { term, isLarge }: Execution, answer: CommandAnswer): SlicedRead<CommandResponse> {
-    const { map, members, alarms, sessions, auth, versions, times, terms } = this.#tables;
+    const { map, members, alarms, sessions, auth } = this.#tables;
     switch (body.$case) {
       case 'put':
         checkPut(map, body.put);
@@ -254,21 +254,12 @@ export class Executor {
         if (body.authChange.change !== undefined) executeAuthChange(auth, body.authChange.change);
         return { $case: 'authChange' };
       case 'raiseVersion':
-        versions.raise(body.raiseVersion, map.revision);
-        if (body.raiseVersion.hasDefaultRetention === true) times.setDefaultRetention();
-        return { $case: 'raiseVersion' };
       case 'markTimes':
-        times.mark(body.markTimes.marks, map.revision);
-        return { $case: 'markTimes' };
       case 'switchNilext':
-        versions.switchNilext(body.switchNilext.isOn);
-        return { $case: 'switchNilext' };
       case 'startTerm':
-        terms.start(body.startTerm, map.revision);
-        return { $case: 'startTerm' };
       case 'reportStale':
-        alarms.reportStale(body.reportStale);
-        return { $case: 'reportStale' };
+        this.#runUpkeep(body);
+        return { $case: body.$case };
       case 'writeBatch':
       case 'putMany':
         throw new RangeError('a batch contains no other batch');
@@ -278,7 +269,31 @@ export class Executor {
       }
     }
   }
+
+  #runUpkeep(body: UpkeepBody): void {
+    const { map, alarms, versions, times, terms } = this.#tables;
+    switch (body.$case) {
+      case 'raiseVersion':
+        versions.raise(body.raiseVersion, map.revision);
+        if (body.raiseVersion.hasDefaultRetention === true) times.setDefaultRetention();
+        return;
+      case 'markTimes':
+        return times.mark(body.markTimes.marks, map.revision);
+      case 'switchNilext':
+        return versions.switchNilext(body.switchNilext.isOn);
+      case 'startTerm':
+        return terms.start(body.startTerm, map.revision);
+      case 'reportStale':
+        return alarms.reportStale(body.reportStale);
+    }
+  }
 }
+
+/** The commands by which members record facts about their cluster. They have no result. */
+type UpkeepBody = Extract<
+  CommandBody,
+  { readonly $case: 'raiseVersion' | 'markTimes' | 'switchNilext' | 'startTerm' | 'reportStale' }
+>;
 
 /** A duplicate gets the first answer to its sequence number, which was no put if the client has used the number twice. */
 function toPutOutcome(outcome: CommandOutcome): PutOutcome {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { PutRequest } from '@quorate/protocol';
 import { MemoryFileSystem } from '@quorate/storage/testing';
 import { ReplicaCluster, type ReplicaClusterOptions } from '../testing/replica-cluster.ts';
+import { claimOf } from './history-claim.ts';
 import { historyTalkOf } from './history-talk.ts';
 
 const callOf = ({ clock }: ReplicaCluster) => ({ deadlineMs: clock.monotonicMs() + 5_000 });
@@ -123,13 +124,13 @@ test('a peer that connects again with the right data no longer counts against a 
   const events = cluster.eventsOf(own);
   const failures: Error[] = [];
   void cluster.member(1).failed.then((failure) => failures.push(failure));
-  historyTalkOf(events).met(one, 'other data');
+  historyTalkOf(events).met(one, 'other data', claimOf({ id: 1n, index: 3 }));
   events.connected(one);
   await cluster.clock.settle();
-  historyTalkOf(events).met(other, 'other data');
+  historyTalkOf(events).met(other, 'other data', claimOf({ id: 1n, index: 3 }));
   await cluster.clock.advance(1_000);
   assert.deepEqual(failures, []);
-  historyTalkOf(events).met(one, 'other data');
+  historyTalkOf(events).met(one, 'other data', claimOf({ id: 1n, index: 3 }));
   await cluster.clock.until(() => failures.length > 0);
   assert.equal(failures[0].code, 'other-history');
 });

@@ -192,8 +192,8 @@ describe('an upgraded cluster', () => {
     await all.wait(delayMs - 100);
     assert.deepEqual(all.versions, [1, 1, 1]);
     await all.wait(2 * delayMs);
-    assert.deepEqual(all.versions, [5, 5, 5]);
-    assert.deepEqual(all.formats, [5, 5, 5]);
+    assert.deepEqual(all.versions, [6, 6, 6]);
+    assert.deepEqual(all.formats, [6, 6, 6]);
     await all.run(2, {});
     assert.equal(all.member(2).directory.formatVersion, 6);
   });
@@ -207,7 +207,7 @@ describe('an upgraded cluster', () => {
     assert.deepEqual(all.formats, [3, 3, 3]);
     await all.run(3, {});
     await all.wait(3 * delayMs);
-    assert.deepEqual(all.formats, [5, 5, 5]);
+    assert.deepEqual(all.formats, [6, 6, 6]);
   });
 
   test('forgets the announcement of a member that goes back', async () => {
@@ -224,8 +224,8 @@ describe('an upgraded cluster', () => {
       await using all = await Releases.upgraded(...[0, 1, 2].map((each) => ({ isHeld: each === holder })));
       await all.wait(3 * delayMs);
       assert.deepEqual(all.versions, [1, 1, 1]);
-      assert.equal(await all.raiseAt(1), 5);
-      assert.equal(await all.raiseAt(2), 5);
+      assert.equal(await all.raiseAt(1), 6);
+      assert.equal(await all.raiseAt(2), 6);
     });
   }
 
@@ -266,7 +266,7 @@ describe('an upgraded cluster', () => {
     assert.equal(leader.status().lastIndex, lastIndex + 1);
     events.receive = receive;
     for (const message of late) receive(message);
-    assert.equal(await all.finish(raised), 5);
+    assert.equal(await all.finish(raised), 6);
     assert.equal((await all.finish(added)).added.length, 1);
   });
 

@@ -21,17 +21,17 @@ test('a held cluster version is shown, and raised by the command', async (contex
     assert.equal(code, 0, stderr);
     return stdout;
   };
-  assert.match(await run('cluster-version'), /^a .* 5 +yes\ncluster version 1; 5 is held back by a\n/m);
+  assert.match(await run('cluster-version'), /^a .* 6 +yes\ncluster version 1; 6 is held back by a\n/m);
   const { version, stage, delayMs } = JSON.parse(await run('cluster-version', '--json'));
   assert.deepEqual({ version, stage, delayMs }, { version: 1, stage: 'held', delayMs: 300_000 });
 
-  assert.match(await run('status'), /^cluster version 1; 5 is held back by a$/m);
+  assert.match(await run('status'), /^cluster version 1; 6 is held back by a$/m);
   const { stdout } = await runCommand(['doctor', '-e', member.clientUrls[0] ?? '']);
-  assert.match(stdout, /^cluster version +warning +1; 5 is held back by a$/m);
+  assert.match(stdout, /^cluster version +warning +1; 6 is held back by a$/m);
   assert.match(stdout, /^cluster version: .*"quorate cluster-version raise"/m);
   await assert.rejects(member.client.roles.add('readers'), { code: 'cluster-version-too-low' });
 
-  assert.match(await run('cluster-version', 'raise'), /from 1 to 5\nYou can no longer roll back/);
+  assert.match(await run('cluster-version', 'raise'), /from 1 to 6\nYou can no longer roll back/);
   assert.deepEqual(JSON.parse(await run('cluster-version', 'raise', '--json')), { version: 6, previous: 6 });
   assert.equal((await member.client.clusterVersion()).version, 6);
   assert.match(await run('cluster-version'), /^cluster version 6, the highest/m);

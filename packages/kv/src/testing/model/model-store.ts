@@ -118,11 +118,7 @@ export class ModelStore {
         return { $case: 'leaseRevoke', leaseRevoke: { header: this.#header() } };
       }
       case 'expireLeases':
-        for (const id of body.expireLeases.ids) {
-          if (body.expireLeases.term !== term) continue;
-          if (this.leases.has(id)) this.#revoke(id);
-          this.emptied.delete(id);
-        }
+        if (body.expireLeases.term === term) for (const id of body.expireLeases.ids) this.#expire(id);
         return { $case: 'expireLeases' };
       case 'leaseCheckpoint':
         for (const { id, remainingMs } of body.leaseCheckpoint.leases) {
@@ -160,6 +156,11 @@ export class ModelStore {
       case 'alarm':
         return { $case: 'alarm', alarm: { header: this.#header(), alarms: this.#alarm(body.alarm) } };
     }
+  }
+
+  #expire(id: bigint): void {
+    if (this.leases.has(id)) this.#revoke(id);
+    this.emptied.delete(id);
   }
 
   /** Reads in the name of a user. */
