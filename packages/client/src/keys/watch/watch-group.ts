@@ -43,6 +43,8 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   #startMonitor: (() => void) | null = null;
   /** The streams of this round whose tokens were refused. */
   #refusals = 0;
+  /** The rounds since a member served the group in which one of another cluster or history has refused it. */
+  #foreignRounds = 0;
 
   private constructor(caller: Caller, owner: WatcherOwner) {
     this.#caller = caller;
@@ -151,6 +153,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     let again: Route | null = null;
     /** Whether an endpoint that was tried since the last pause failed for a reason that may pass. */
     let mayRecover = false;
+    let foreign: QuorateError | null = null;
     while (!signal.aborted && !this.#caller.isClosed) {
       const route: Route = again ?? this.#caller.sender.pick('any', tried);
       tried.add(route);
@@ -160,7 +163,10 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
         pauses = 0;
         rounds = 0;
         tried.clear();
+        foreign = null;
+        this.#foreignRounds = 0;
       }
+      if (error.code === 'wrong-cluster') foreign = error;
       if (advice === 'log-in') this.#refusals += 1;
       // With a wrong date, members refuse each other's tokens, and other calls replace ours. So every member gets a round.
       if (this.#refusals > refusalsMax(route)) {
@@ -176,12 +182,28 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       if (advice === 'next-endpoint' && tried.size < this.#caller.sender.endpoints.routes.length) continue;
       // Settings that have never worked are wrong. Later, somebody may be renewing the certificates.
       if (!mayRecover) this.#fail(error, (watcher) => !watcher.wasServed);
+      if (foreign !== null) this.#warnOfForeign(foreign);
+      foreign = null;
       mayRecover = false;
       tried.clear();
       pauses += 1;
       await this.#caller.sender.pauses.before(pauses, signal);
     }
     if (!signal.aborted) throw new QuorateError('client-closed', 'the client was closed during the watch');
+  }
+
+  /**
+   * A watch goes on waiting for its own cluster, whose data may come back. Without a limit it gets no error that says why. The first
+   * round proves nothing, because a restored cluster refuses the client once before the client follows it.
+   */
+  #warnOfForeign(error: QuorateError): void {
+    if (![...this.#attended].some(({ patienceMs }) => patienceMs === Infinity)) return;
+    this.#foreignRounds += 1;
+    if (this.#foreignRounds !== 2) return;
+    process.emitWarning(
+      `a watch waits for its own cluster, because ${error.message}. If the cluster was replaced on purpose, restart this program`,
+      { type: 'QuorateWarning', code: 'QUORATE_WRONG_CLUSTER' },
+    );
   }
 
   /** A watcher that nobody waits for is tried as long as a call, and again when its loop begins. */
