@@ -1,23 +1,36 @@
 import { stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { Command as WireCommand } from '@quorate/protocol/internal';
 import { inspectLog, type LogLine } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
 import type { Command } from 'commander';
-import { CliError, usageError } from '../cli-error.ts';
+import { withBackupOptions } from '../backup/backup-options.ts';
+import { CliError, messageOf, usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { describeCommand } from '../format/describe-command.ts';
 import { toBase64 } from '../format/entry-json.ts';
 import { counted } from '../format/units.ts';
 import type { Invocation, JsonOption } from '../invocation.ts';
 import { styled, write, writeJson } from '../output.ts';
+import { compareDirectories, type CompareOptions } from '../position/compare-sources.ts';
+import { comparisonToJson, describeComparison, positionOf } from '../position/position.ts';
+import { readDirectory } from '../position/read-directory.ts';
 
 const description = `Prints the records of a member's write-ahead log, oldest first: one per line, with its file and offset.
 
-DIR is the data directory of the member, or the log directory in it. The command changes nothing and works while the member runs. After a damaged record it continues with the next readable one. The exit code is 1 if the log is damaged.`;
+DIR is the data directory of the member, or the log directory in it. The command changes nothing and works while the member runs. After a damaged record it continues with the next readable one. The exit code is 1 if the log is damaged.
+
+To find the member with the newest data, use "quorate inspect position". The longest log need not be the newest.`;
+
+const positionDescription = `Prints the position of each data directory, such as 000003.000000000071. Within one history, the highest position has the newest data, so you can compare the positions of several hosts. A position is the term and the index of the last entry of the log.
+
+With several directories, or with --backup-url, the command names the newest. If they belong to different clusters, histories or branches of a history, it says that they cannot be compared, and the exit code is 1.
+
+The command changes no data. It works while a member runs, but that member's position may still grow. See docs/operating/troubleshooting.md#the-majority-is-lost.`;
 
 /** `quorate inspect` */
-export function addInspect(program: Command, { context }: Invocation): void {
+export function addInspect(program: Command, cli: Invocation): void {
+  const { context } = cli;
   const inspect = program
     .command('inspect')
     .summary("look into a member's files")
@@ -29,8 +42,42 @@ export function addInspect(program: Command, { context }: Invocation): void {
     .argument('<dir>', 'the data directory of a member')
     .option('--json', 'print one JSON object per line, with the data of entries in base64')
     .action(async (path: string, options: JsonOption) => {
-      await inspectWal(await findLog(path, context), options, context);
+      const directory = await findLog(path, context);
+      await inspectWal(directory, options, context);
+      if (options.json !== true && basename(directory) === 'log')
+        await tellPosition(dirname(directory), context);
     });
+  const position = inspect
+    .command('position')
+    .summary('find the data directory or backup with the newest data')
+    .description(positionDescription)
+    .argument('<dir...>', 'the data directories of members')
+    .option('--backup-url <url>', 'also compare with this continuous backup');
+  withBackupOptions(position)
+    .option('--json', 'print JSON')
+    .action(async (paths: string[], options: CompareOptions & JsonOption) =>
+      inspectPosition(paths, options, cli),
+    );
+}
+
+async function inspectPosition(
+  paths: readonly string[],
+  options: CompareOptions & JsonOption,
+  cli: Invocation,
+): Promise<void> {
+  const comparison = await compareDirectories(paths, options, cli.context);
+  await cli.print(options, comparisonToJson(comparison), describeComparison(comparison));
+  if (comparison.conflicts.length > 0)
+    throw new CliError('the positions cannot be compared', { isReported: true });
+}
+
+/** Uses standard error, because scripts take each line of the output for a record. The records are useful without it. */
+async function tellPosition(path: string, { stderr }: Context): Promise<void> {
+  const text = await readDirectory(path, path).then(
+    (copy) => `position ${positionOf(copy)}: within one history, the highest has the newest data`,
+    (error: unknown) => `the position is not known: ${messageOf(error)}`,
+  );
+  await write(stderr, `${text}\n`);
 }
 
 async function inspectWal(directory: string, options: JsonOption, { stdout }: Context): Promise<void> {

@@ -2,13 +2,21 @@ import { resolve } from 'node:path';
 import { forceNewCluster, type LostQuorum } from '@quorate/server';
 import { NodeFileSystem } from '@quorate/storage/node';
 import type { Command } from 'commander';
+import { withBackupOptions } from '../backup/backup-options.ts';
 import { CliError } from '../cli-error.ts';
 import { confirm } from '../confirm.ts';
 import { formatId } from '../format/units.ts';
 import type { Invocation } from '../invocation.ts';
 import { write } from '../output.ts';
+import { type CompareOptions, compareWithNeighbours } from '../position/compare-sources.ts';
+import {
+  type Comparison,
+  compareCopies,
+  comparisonToJson,
+  describeComparison,
+} from '../position/position.ts';
 
-type RecoverOptions = {
+type RecoverOptions = CompareOptions & {
   readonly forceNewCluster?: boolean;
   readonly dataDir: string;
   readonly peerUrl?: string;
@@ -18,21 +26,23 @@ type RecoverOptions = {
 
 const description = `Recovers from the permanent loss of the majority, by turning one surviving member into a new single-member cluster.
 
-This is the last resort. If a majority of the members can be started again, start them. If there is a recent backup, restoring it may lose less.
+This is the last resort. If a majority of the members can be started again, start them. Otherwise follow the steps in docs/operating/troubleshooting.md#the-majority-is-lost.
 
-Acknowledged writes that this member does not have are lost. Writes that were never acknowledged may take effect. Choose the member with the highest APPLIED and COMMITTED in "quorate status", or the longest log.
+Acknowledged writes that this member does not have are lost. Writes that were never acknowledged may take effect. So stop all members, and choose the one with the highest position in "quorate inspect position DIR". This command prints the position too. It names the newest of the cluster's data directories in the same folder, and of the backup in --backup-url.
 
-Stop the member first. The command changes its data directory, and asks before it does so. The member keeps its name, its keys and its revisions. The cluster gets a new id, so that it refuses members of the old cluster that come back. Start the member as before. Then stop the other members, and delete their data. With a cluster secret, start them as before: they join by themselves. Without one, add them with "quorate member add".`;
+The command changes the data directory, and asks before it does so. The member keeps its name, its keys and its revisions. The cluster gets a new id, so that it refuses members of the old cluster that come back.`;
 
 /** `quorate recover` */
 export function addRecover(program: Command, cli: Invocation): void {
-  program
+  const command = program
     .command('recover')
     .summary('recover from a lost majority, using one surviving member')
     .description(description)
     .requiredOption('--force-new-cluster', 'confirm that you want a new cluster')
     .requiredOption('--data-dir <dir>', 'the data directory of the surviving member')
     .option('--peer-url <url>', 'the new peer URL of the member, if its host has a new address')
+    .option('--backup-url <url>', 'also compare the member with this continuous backup');
+  withBackupOptions(command)
     .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print JSON')
     .action(async (options: RecoverOptions) => recover(options, cli));
@@ -41,13 +51,15 @@ export function addRecover(program: Command, cli: Invocation): void {
 async function recover(options: RecoverOptions, cli: Invocation): Promise<void> {
   const { context } = cli;
   const path = resolve(context.directory, options.dataDir);
+  let comparison = compareCopies([]);
   const forced = await forceNewCluster({
     fileSystem: new NodeFileSystem(),
     path,
     peerUrls: options.peerUrl === undefined ? undefined : [options.peerUrl],
     random: { integer: (bound) => Math.floor(Math.random() * bound) },
     confirm: async (lost) => {
-      await write(context.stderr, warning(lost));
+      comparison = await compareWithNeighbours(path, options, context);
+      await write(context.stderr, `${describeComparison(comparison)}\n${warning(lost, comparison)}`);
       return options.yes === true || confirm(context);
     },
   });
@@ -55,13 +67,26 @@ async function recover(options: RecoverOptions, cli: Invocation): Promise<void> 
   const clusterId = formatId(forced.clusterId);
 
   const text = `${forced.name} is the only member of the new cluster ${clusterId}: start it as before, then start the others without their data: with a cluster secret they join by themselves, and otherwise you must add them first\n`;
-  await cli.print(options, { ...forced, memberId: formatId(forced.memberId), clusterId }, text);
+  const compared = comparisonToJson(comparison);
+  const position = compared.sources[0]?.position;
+  await cli.print(
+    options,
+    { ...forced, memberId: formatId(forced.memberId), clusterId, position, ...compared },
+    text,
+  );
 }
 
-function warning({ name, members, lastIndex, commitIndex }: LostQuorum): string {
+function warning(
+  { name, members, lastIndex, commitIndex }: LostQuorum,
+  { copies, newest }: Comparison,
+): string {
+  const isOutdated = newest.length > 0 && !newest.some((copy) => copy === copies[0]);
   const others = members.filter((member) => member !== name);
   return [
     `${name} will become the only member of a new cluster. Before you confirm:`,
+    ...(isOutdated
+      ? ['- It does NOT have the newest data. Use the newest instead, or writes may be lost needlessly.']
+      : []),
     `- ${others.length === 0 ? 'It had no other members.' : `${others.join(' and ')} must never run with their present data again.`}`,
     `- Its log ends with entry ${lastIndex}. Later writes are lost, even acknowledged ones.`,
     `- ${uncertainty(lastIndex - commitIndex)}`,
