@@ -162,7 +162,7 @@ test('operate a cluster', async () => {
       .replaceAll(/https:\/\/10\.0\.0\.(\d):2380/g, (_, number: string) => peerUrl(Number(number)))
       .replaceAll('/var/lib/quorate/', '');
   const guide = new Guide('docs/operating/troubleshooting.md', directory.path);
-  const recover = guide.block('quorate recover');
+  const [inspect, recover] = guide.blocks('quorate inspect position', 'quorate recover');
   const replace = new Guide('docs/operating/members.md').block('member remove');
   const makeRoom = new Guide('docs/operating/space.md').block('quorate del');
   const backUp = new Guide('docs/operating/backup.md').block('snapshot save');
@@ -203,6 +203,7 @@ test('operate a cluster', async () => {
   );
 
   for (const member of running) await member[Symbol.asyncDispose]();
+  assert.match(await guide.succeeds(here(inspect)), /^\d{6}\.\d{12} +n2 /m);
   await guide.succeeds(`${here(recover).trim()} --yes`);
   serve(2);
   await hasTheBackup();
