@@ -1,6 +1,8 @@
-import { isAccessRefusal, StoreError } from '@quorate/kv';
+import { isAccessRefusal, StoreError, thisMember } from '@quorate/kv';
+import { AlarmRequest } from '@quorate/protocol';
 import { type Call, ReplicaError, type Timer } from '@quorate/replica';
 import type { Member } from './member.ts';
+import { isStale } from './stale-messages.ts';
 
 /**
  * Makes an attempt that has no effect if its user is refused. This member may not have applied the latest permissions yet, so
@@ -24,12 +26,30 @@ export function isRefusal(error: unknown): boolean {
   return error instanceof StoreError && isAccessRefusal(error.code);
 }
 
+/**
+ * Waits until the member has applied the latest changes of users, permissions and members. The alarm STALE refuses all reads,
+ * but root must get in to clear it. Listing the alarms goes through the log, so it has the same effect then.
+ */
+export async function catchUpWithoutData(
+  member: Pick<Member, 'linearize' | 'propose' | 'store'>,
+  call: Call,
+): Promise<void> {
+  try {
+    await member.linearize(call, () => []);
+  } catch (error) {
+    if (!(error instanceof ReplicaError && error.code === 'corrupt' && isStale(member.store))) throw error;
+    const { deadlineMs, signal } = call;
+    const own = { deadlineMs, ...(signal && { signal }), author: thisMember };
+    await member.propose({ $case: 'alarm', alarm: AlarmRequest.create({}) }, own);
+  }
+}
+
 /** Long enough for most elections, and far shorter than the time limit of a call. */
 const leaderCheckMs = 500;
 
 /** Catches up, or resolves to false if the member has no leader, for a caller who can then go by the member's own state. */
 export async function tryToCatchUp(
-  member: Pick<Member, 'linearize' | 'status' | 'clock'>,
+  member: Pick<Member, 'linearize' | 'propose' | 'store' | 'status' | 'clock'>,
   call: Call,
 ): Promise<boolean> {
   const { promise, resolve, reject } = Promise.withResolvers<boolean>();
@@ -39,12 +59,10 @@ export async function tryToCatchUp(
       else timer = checkLater();
     });
   let timer = checkLater();
-  member
-    .linearize(call, () => [])
-    .then(
-      () => resolve(true),
-      (error: unknown) =>
-        error instanceof ReplicaError && error.code === 'no-leader' ? resolve(false) : reject(error),
-    );
+  catchUpWithoutData(member, call).then(
+    () => resolve(true),
+    (error: unknown) =>
+      error instanceof ReplicaError && error.code === 'no-leader' ? resolve(false) : reject(error),
+  );
   return promise.finally(() => timer.cancel());
 }

@@ -39,6 +39,7 @@ export { statusNumbers } from './errors/status-numbers.ts';
 export { etcdVersion } from './etcd-version.ts';
 export { type SimulatedApiOptions, startSimulatedApi } from './simulated-api.ts';
 export { alarmName } from './maintenance/alarm-name.ts';
+export { staleMessages } from './stale-messages.ts';
 export { type BackedUpMember, openBackup } from './maintenance/backup-stream.ts';
 export type { Member } from './member.ts';
 export type { ApiMethod } from './method.ts';

@@ -38,7 +38,7 @@ export type Rules = {
   readonly effect: 'reads' | 'discloses' | 'changes';
   /** A learner may lag for long. `serves-serializable`: it serves a request whose field `serializable` is true. */
   readonly learner: 'serves' | 'serves-serializable' | 'refuses';
-  /** What a member does whose data is known to be wrong. */
+  /** What a member does whose data is in doubt, during the alarm CORRUPT or STALE. */
   readonly corrupt: 'serves' | 'refuses';
   /** What a member does before it is ready for the first time. See `ReadyGate`. */
   readonly starting: 'serves' | 'serves-without-leader' | 'waits' | 'waits-also-in-elections';

@@ -170,8 +170,9 @@ export const errorCodes = {
     hint: 'Delete keys, or raise quota-backend-bytes on all members. If quota-compaction is off, compact too.',
   },
   corrupt: {
-    meaning: 'The data of this member differs from the data of other members, so it serves no requests.',
-    hint: 'Use another member. This one repairs itself: `quorate doctor` shows the state.',
+    meaning:
+      'The member serves no data because of an alarm: its data differs from that of the others (CORRUPT), or the cluster lacks acknowledged writes (STALE).',
+    hint: 'Run `quorate doctor`, which names the alarm and its cause. After CORRUPT, the member repairs itself. After STALE, no member serves until an operator decides: see docs/operating/troubleshooting.md#the-alarm-stale.',
   },
   learner: {
     meaning: 'The member is a learner, which does not serve this request.',

@@ -209,7 +209,7 @@ async function logIn(
       ? authFailure('authentication-failed')
       : new ApiError('unavailable', unconfirmedRefusal, 'none');
   }
-  if (auth.tokenKey === null && isCurrent) {
+  if (auth.tokenKey === null && isCurrent && !member.isIsolated) {
     const tokenKey = { $case: 'tokenKey', tokenKey: randomBytes(tokenKeyBytes) } as const;
     const call = { deadlineMs: context.deadlineMs, signal: context.signal, author: thisMember };
     await execute(member, { $case: 'authChange', authChange: { change: tokenKey } }, call);

@@ -4,6 +4,8 @@ import type { MembershipChange } from '@quorate/replica';
 import { ApiError } from '../errors/api-error.ts';
 import { unary, type MemberParts, type Method } from '../method.ts';
 import { administers, describesMember, userAnytime } from '../rules.ts';
+import { catchUpWithoutData } from '../catch-up.ts';
+import { isStale } from '../stale-messages.ts';
 import type { CallContext } from '../calls/call-context.ts';
 import { replicaFailure } from '../errors/error-table.ts';
 import { headerAt, type Member } from '../member.ts';
@@ -27,7 +29,9 @@ export const clusterMethods: readonly Method<ClusterParts>[] = [
     starting: 'serves-without-leader',
     routes: ['/v3/cluster/member/list'],
     handle: async ({ member }, request, context) => {
-      if (request.linearizable) await member.linearize(context);
+      // Removing a member, which begins with this list, can end the alarm STALE.
+      if (request.linearizable)
+        await (isStale(member.store) ? catchUpWithoutData(member, context) : member.linearize(context));
       return {
         header: headerAt(member, 0),
         members: listMembers(member, member.status().configuration),

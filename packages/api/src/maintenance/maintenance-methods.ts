@@ -7,6 +7,7 @@ import {
 import { isVoter, toMemberId } from '@quorate/raft';
 import { alarmName } from './alarm-name.ts';
 import { defragment } from './free-space.ts';
+import { staleMessages } from '../stale-messages.ts';
 import { hungDiskProblem } from '../reports/hung-disk.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { unary, type Method } from '../method.ts';
@@ -98,6 +99,7 @@ function status(member: Member) {
       ...(leader === null ? [replicaErrors['no-leader'].message] : []),
       ...(hungDisk === null ? [] : [hungDisk]),
       ...store.alarms().map(describeAlarm),
+      ...staleMessages(store),
     ],
     dbSizeInUse: store.sizeInUseBytes,
     // A member that has just joined is in no configuration that it knows.

@@ -6,11 +6,11 @@ import type { IncomingCall } from '../calls/call-context.ts';
 import { authFailure } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
-import { catchUpBeforeRefusal, tryToCatchUp } from '../catch-up.ts';
+import { catchUpBeforeRefusal, catchUpWithoutData, tryToCatchUp } from '../catch-up.ts';
 import type { AccessRule } from '../rules.ts';
 
 export type AccessControlOptions = {
-  readonly member: Pick<Member, 'store' | 'linearize' | 'status' | 'clock'>;
+  readonly member: Pick<Member, 'store' | 'linearize' | 'propose' | 'status' | 'clock'>;
   readonly tokens: Pick<Tokens, 'verify'>;
   readonly clock: Clock;
   /** The name in the certificate of a client, if it was verified. */
@@ -118,7 +118,7 @@ export class AccessControl {
   }
 
   async #catchUp(call: Call): Promise<void> {
-    await this.#options.member.linearize(call, () => []);
+    await catchUpWithoutData(this.#options.member, call);
     this.caughtUp();
   }
 

@@ -1,7 +1,8 @@
 import type { Store } from '@quorate/kv';
-import type { ClusterReport, MemberReport } from '@quorate/protocol';
+import { AlarmType, type ClusterReport, type MemberReport } from '@quorate/protocol';
 import type { MemberId } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError, type ReportSource } from '@quorate/replica';
+import { isStale } from '../stale-messages.ts';
 
 export type ClusterReportsOptions = {
   readonly member: Pick<Replica, 'status' | 'callPeer' | 'clock'> & {
@@ -31,7 +32,9 @@ export class ClusterReports {
     const latestMs = member.clock.monotonicMs() + answerMaxMs;
     const call: Call = { deadlineMs: Math.min(deadlineMs, latestMs), ...(signal && { signal }) };
     const published = member.store.memberAttributes();
-    const alarms = member.store.alarms();
+    const alarms = member.store.alarms().filter(({ alarm }) => alarm !== AlarmType.STALE);
+    // This alarm stops every member, whichever it names.
+    const shared = isStale(member.store) ? [AlarmType.STALE] : [];
     const members = await Promise.all(
       configuration.addresses.map(
         async ({ id, name, peerUrls }): Promise<MemberReport> => ({
@@ -40,7 +43,7 @@ export class ClusterReports {
           peerUrls: [...peerUrls],
           clientUrls: [...(published.get(id)?.clientUrls ?? [])],
           isLearner: configuration.learners.includes(id),
-          alarms: alarms.filter(({ memberID }) => memberID === id).map(({ alarm }) => alarm),
+          alarms: [...shared, ...alarms.filter(({ memberID }) => memberID === id).map(({ alarm }) => alarm)],
           ...(await this.#ask(id, samples, call)),
         }),
       ),

@@ -51,5 +51,8 @@ export async function readAlarms(caller: Caller, options: CallOptions): Promise<
 
 export async function clearAlarm(caller: Caller, alarm: Alarm, options: CallOptions): Promise<void> {
   const request = { action: AlarmRequest_AlarmAction.DEACTIVATE, ...fromAlarm(alarm) };
-  await caller.write(maintenanceService.methods.alarm, request, options);
+  const method = maintenanceService.methods.alarm;
+  // During the alarm STALE, no client session can be opened.
+  if (alarm.type === 'STALE') await caller.call({ method, request, kind: 'write', to: 'leader' }, options);
+  else await caller.write(method, request, options);
 }

@@ -207,6 +207,7 @@ function messageOf(
   { connectionCode }: TransportFailure,
 ): string {
   if (code === 'unavailable' || connectionCode !== undefined) return `${endpoint} is not available: ${text}`;
+  if (code === 'corrupt') return `${endpoint} serves no data because of the alarm CORRUPT or STALE (${text})`;
   if (code === 'wrong-cluster') return text.replace('quorate: the member', endpoint);
   if (text === 'user name is empty') return 'the cluster requires a login';
   if (code === 'cluster-version-too-low') return 'the cluster version is too low for this request';

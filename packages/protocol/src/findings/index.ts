@@ -1,12 +1,18 @@
 // The rules by which the command and the console judge a cluster. They run in browsers, too.
-export { alarmAdvice, type AlarmType, silentAlarmAdvice } from './alarm-advice.ts';
+export {
+  alarmAdvice,
+  type AlarmType,
+  isStaleMessage,
+  silentAlarmAdvice,
+  staleMessage,
+} from './alarm-advice.ts';
 export {
   type BackupFinding,
   backupFindings,
   type BackupMoment,
   type BackupState,
 } from './backup-findings.ts';
-export { type Level, levelOf, limits } from './limits.ts';
+export { type Level, levelOf, limits, probeLimits } from './limits.ts';
 export { type Setting, settingDifferences } from './settings.ts';
 export { shellWord } from './shell-word.ts';
 export {

@@ -12,6 +12,14 @@ export const limits = {
   appliedBehind: { warning: 1_000, failure: 5_000 },
 } as const satisfies Readonly<Record<string, Limits>>;
 
+/** For what a member measures when it is examined. */
+export const probeLimits = {
+  /** Each write waits until a majority has flushed it, and a slow disk also delays heartbeats. */
+  flushMs: { warning: 10, failure: 100 },
+  /** Only logs and leases depend on the clocks. Such an offset means that no time service sets them. */
+  clockOffsetMs: { warning: 500, failure: 10_000 },
+} as const satisfies Readonly<Record<string, Limits>>;
+
 /** The level of a figure that should be small. */
 export function levelOf(value: number, { warning, failure }: Limits): Level {
   if (value >= failure) return 'failure';

@@ -121,8 +121,12 @@ async function linearizableRead(options: HealthOptions): Promise<void> {
 }
 
 async function noCorruption({ member }: HealthOptions): Promise<void> {
-  const isRaised = member.store.alarms().some(({ alarm }) => alarm === AlarmType.CORRUPT);
-  return isRaised ? Promise.reject(new Error('alarm activated: CORRUPT')) : Promise.resolve();
+  const raised = member.store
+    .alarms()
+    .find(({ alarm }) => alarm === AlarmType.CORRUPT || alarm === AlarmType.STALE);
+  return raised
+    ? Promise.reject(new Error(`alarm activated: ${alarmName(raised.alarm)}`))
+    : Promise.resolve();
 }
 
 async function noLearner({ member }: HealthOptions): Promise<void> {
