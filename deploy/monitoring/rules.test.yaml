@@ -220,3 +220,59 @@ tests:
           - { labels: '{alertname="QuorateBackupBehind", job="quorate-a"}', value: 1 }
           - { labels: '{alertname="QuorateBackupGap", job="quorate-a"}', value: 1 }
           - { labels: '{alertname="QuorateBackupNotWritten", job="quorate-b"}', value: 1 }
+
+  - name: members differ in cluster, history or leader, and one only knows no history yet
+    interval: 1m
+    input_series:
+      - { series: 'quorate_cluster_info{job="quorate-a", cluster_id="1"}', values: 1x12 }
+      - { series: 'quorate_cluster_info{job="quorate-a", cluster_id="2"}', values: 1x12 }
+      - { series: 'quorate_cluster_info{job="quorate-b", cluster_id="1", history_id="a"}', values: 1x12 }
+      - { series: 'quorate_cluster_info{job="quorate-b", cluster_id="1", history_id="b"}', values: 1x12 }
+      - { series: 'etcd_server_is_leader{job="quorate-c", instance="n1"}', values: 1x12 }
+      - { series: 'etcd_server_is_leader{job="quorate-c", instance="n2"}', values: 1x12 }
+      - { series: 'quorate_cluster_info{job="quorate-d", cluster_id="1", history_id="a"}', values: 1x12 }
+      - { series: 'quorate_cluster_info{job="quorate-d", cluster_id="1"}', values: 1x12 }
+    promql_expr_test:
+      - expr: sum by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="QuorateSplit", job="quorate-a"}', value: 1 }
+          - { labels: '{alertname="QuorateSplit", job="quorate-b"}', value: 1 }
+          - { labels: '{alertname="QuorateSplit", job="quorate-c"}', value: 1 }
+
+  - name: the alarm STALE raises one alert, and so does any other check that keeps failing
+    interval: 1m
+    input_series:
+      - { series: 'quorate_alarms{job="quorate", instance="n1", alarm="STALE"}', values: 1x12 }
+      - { series: 'quorate_isolated{job="quorate", instance="n1"}', values: 1x12 }
+      - { series: 'quorate_check_failing{job="quorate", instance="n1", check="alarms"}', values: 1x12 }
+      - { series: 'quorate_check_failing{job="quorate", instance="n1", check="backup"}', values: 1x12 }
+      - { series: 'quorate_check_failing{job="quorate", instance="n1", check="flush"}', values: 0x8 1 1 0 }
+    promql_expr_test:
+      - expr: sum by (alertname, alarm, check) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="QuorateAlarm", alarm="STALE"}', value: 1 }
+          - { labels: '{alertname="QuorateCheckFails", check="backup"}', value: 1 }
+
+  - name: one peer is cut off, one is down, and a busy member has a long backlog
+    interval: 1m
+    input_series:
+      - { series: 'etcd_network_active_peers{job="quorate-a", instance="n1", Remote="3"}', values: 0x12 }
+      - { series: 'etcd_network_active_peers{job="quorate-a", instance="n2", Remote="3"}', values: 1x12 }
+      - { series: 'etcd_network_active_peers{job="quorate-a", instance="n2", Remote="1"}', values: 1x12 }
+      - { series: 'etcd_network_active_peers{job="quorate-b", instance="n1", Remote="3"}', values: 0x12 }
+      - { series: 'quorate_members{job="quorate-b", role="voter"}', values: 5x12 }
+      - { series: 'etcd_server_is_learner{job="quorate-b", instance="n1"}', values: 0x12 }
+      - { series: 'etcd_server_is_learner{job="quorate-b", instance="n2"}', values: 0x12 }
+      - { series: 'etcd_server_is_learner{job="quorate-b", instance="n4"}', values: 0x12 }
+      - { series: 'etcd_server_is_learner{job="quorate-b", instance="n5"}', values: 0x12 }
+      - { series: 'etcd_server_proposals_committed_total{job="quorate-c", instance="n1"}', values: 5000+60000x12 }
+      - { series: 'etcd_server_proposals_applied_total{job="quorate-c", instance="n1"}', values: 0+60000x12 }
+    promql_expr_test:
+      - expr: sum by (alertname, job, Remote) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="QuoratePeerUnreachable", job="quorate-a", Remote="3"}', value: 1 }
+          - { labels: '{alertname="QuorateMemberDown", job="quorate-b"}', value: 1 }
+          - { labels: '{alertname="QuorateMemberLags", job="quorate-c"}', value: 1 }

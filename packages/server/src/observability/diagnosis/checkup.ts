@@ -1,10 +1,18 @@
-import type { CallStatistics, Histogram, SlowRequests, Tokens } from '@quorate/api/internal';
+import {
+  type CallStatistics,
+  type Histogram,
+  type SlowRequests,
+  staleMessages,
+  type Tokens,
+} from '@quorate/api/internal';
 import type { diagnostics, Settings } from '@quorate/protocol';
 import type { Replica } from '@quorate/replica';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import type { MemberSecurity } from '../../network/member-security.ts';
 import type { StandingWarnings } from '../logging/standing-warnings.ts';
+import type { MemberRegistry } from '../metrics/member-registry.ts';
 import { concernsOf } from './concerns.ts';
+import { FailingChecks } from './failing-checks.ts';
 import { settingsOf, type Trust } from './settings.ts';
 import { slowStageConcerns } from './slow-stage.ts';
 import { readCounts, Trends } from './trends.ts';
@@ -12,6 +20,7 @@ import { readCounts, Trends } from './trends.ts';
 type CheckedMember = {
   readonly configuration: ServerConfiguration;
   readonly replica: Replica;
+  readonly host: { readonly metrics: Pick<MemberRegistry, 'followChecks'> };
   readonly security: MemberSecurity;
   readonly tokens: Tokens;
   readonly warnings: StandingWarnings;
@@ -23,6 +32,7 @@ type CheckedMember = {
 
 /** What a member knows about its own settings and troubles. Call `stop` at the end. */
 export class Checkup {
+  readonly failing: FailingChecks;
   readonly #member: CheckedMember;
   readonly #trends: Trends;
   #known: (Omit<Trust, 'secretIds'> & { readonly settings: Settings }) | null = null;
@@ -31,6 +41,8 @@ export class Checkup {
     const { replica } = member;
     this.#member = member;
     this.#trends = new Trends(replica.clock, () => readCounts({ replica, calls }, flushes));
+    this.failing = new FailingChecks(replica.clock, () => this.concerns());
+    member.host.metrics.followChecks(() => this.failing.read());
   }
 
   /** Kept until a file changes: the console asks every few seconds, and a list of CAs or revocations may be long. */
@@ -57,6 +69,7 @@ export class Checkup {
       nowMs: replica.clock.wallMs(),
       expiries: security.expiries(),
       isIsolated: replica.isIsolated,
+      stale: staleMessages(replica.store),
       isRotating: security.secretIds().length > 1,
       listsNoPeer:
         initialClusterState === 'auto' &&
@@ -70,7 +83,8 @@ export class Checkup {
     return [...present, ...(founding ?? []), ...this.#trends.concerns(), ...(slow ?? [])];
   }
 
-  stop(): void {
+  async stop(): Promise<void> {
     this.#trends.stop();
+    await this.failing.stop();
   }
 }

@@ -1,11 +1,14 @@
 import type { diagnostics } from '@quorate/protocol';
 import { setting } from '@quorate/protocol/internal';
+import { alarmAdvice, isStaleMessage } from '@quorate/protocol/internal/findings';
 import type { Expiry } from '../../network/tls/credentials.ts';
 
 export type Condition = {
   readonly nowMs: number;
   readonly expiries: readonly Expiry[];
   readonly isIsolated: boolean;
+  /** The explanation of each alarm STALE. */
+  readonly stale?: readonly string[];
   /** Whether it trusts two cluster secrets. */
   readonly isRotating: boolean;
   /** Whether it would look for its cluster after losing its data, but its list names none of the other members. */
@@ -53,6 +56,7 @@ export function concernsOf({
   nowMs,
   expiries,
   isIsolated,
+  stale = [],
   isRotating,
   listsNoPeer = false,
   startsEmpty = false,
@@ -60,7 +64,8 @@ export function concernsOf({
 }: Condition): diagnostics.Concern[] {
   const ending = expiries.filter(({ untilMs }) => untilMs - nowMs <= expiryWarningMs);
   return [
-    ...(isIsolated ? [isolation] : []),
+    ...stale.map((text) => ({ check: 'alarms', isFailure: true, text, advice: alarmAdvice.STALE })),
+    ...(isIsolated && stale.length === 0 ? [isolation] : []),
     ...(isRotating ? [rotation] : []),
     ...(listsNoPeer ? [loneList] : []),
     ...(startsEmpty ? [emptyStart] : []),
@@ -71,11 +76,13 @@ export function concernsOf({
       advice:
         'Renew it with "quorate certs renew", and copy the files. The member uses them without a restart, and cannot start or connect with expired ones.',
     })),
-    ...warnings.map((text) => ({
-      check: 'log',
-      isFailure: false,
-      text,
-      advice: "Fix the cause. The member's log has the details.",
-    })),
+    ...warnings
+      .filter((text) => !isStaleMessage(text))
+      .map((text) => ({
+        check: 'log',
+        isFailure: false,
+        text,
+        advice: "Fix the cause. The member's log has the details.",
+      })),
   ];
 }

@@ -45,6 +45,7 @@ export class Diagnosis {
 
   constructor(options: DiagnosisOptions) {
     this.#options = options;
+    options.checkup?.failing.start(async () => this.make());
   }
 
   /** The member's release. */
@@ -72,6 +73,7 @@ export class Diagnosis {
     const disk = await this.#examineDisk();
     const listed = await listing;
     const { backup, concerns } = backupVerdict(remembered, listed);
+    this.#options.checkup?.failing.note({ disk, peers, concerns });
     const found = [...(this.#options.checkup?.concerns() ?? []), ...concerns];
     const { leaderPriority } = member.health;
     return {
@@ -144,6 +146,9 @@ export class Diagnosis {
       return { ...nothing, roundTripUs, clockOffsetUs: Math.round(clockOffsetMs * 1000), version };
     } catch (error) {
       if (!(error instanceof PeerCallError) && !(error instanceof ReplicaError)) throw error;
+      if (error instanceof PeerCallError && error.refusal?.code === 'other-history') {
+        return { ...nothing, problem: `it has the data of another history: ${error.refusal.message}` };
+      }
       const isSilent = error.code === 'not-connected' || error.code === 'unreachable';
       if (!isSilent || links === undefined || url === undefined) {
         return { ...nothing, problem: error.message };

@@ -31,6 +31,8 @@ export type MetricSources = {
   readonly peers: () => readonly PeerConnection[];
   readonly calls: CallStatistics;
   readonly certificates: () => readonly Expiry[];
+  /** Whether each check of `quorate doctor` that the member can make by itself fails. */
+  readonly checks: () => ReadonlyMap<string, boolean>;
   /** The space on the disk of the data directory, or null if it is not known. */
   readonly space: () => Space | null;
   /** The bytes written to the log's files. */
@@ -282,18 +284,44 @@ export const memberMetrics: readonly Metric[] = [
       { labels: { role: 'learner' }, value: learners.length },
     ];
   }),
-  labelled('quorate_alarms', ['alarm'], 'Alarms that are raised, over all members.', ({ replica }) => {
-    const counts = new Map<string, number>();
-    for (const { alarm } of replica.store.alarms()) {
-      const name = alarmName(alarm);
-      counts.set(name, (counts.get(name) ?? 0) + 1);
-    }
-    return [...counts].map(([alarm, value]) => ({ labels: { alarm }, value }));
-  }),
+  labelled(
+    'quorate_alarms',
+    ['alarm'],
+    'Alarms that are raised, over all members: `NOSPACE`, `CORRUPT` or `STALE`.',
+    ({ replica }) => {
+      const counts = new Map<string, number>();
+      for (const { alarm } of replica.store.alarms()) {
+        const name = alarmName(alarm);
+        counts.set(name, (counts.get(name) ?? 0) + 1);
+      }
+      return [...counts].map(([alarm, value]) => ({ labels: { alarm }, value }));
+    },
+  ),
   gauge(
     'quorate_isolated',
-    'Whether the member serves nothing, because its data is wrong: 1 or 0.',
+    'Whether the member serves nothing, because of the alarm CORRUPT or STALE: 1 or 0.',
     ({ replica }) => flag(replica.isIsolated),
+  ),
+  labelled(
+    'quorate_check_failing',
+    ['check'],
+    'Whether a check of `quorate doctor` that the member makes by itself fails: 1 or 0. Disk, clock and bucket are examined every five minutes.',
+    ({ checks }) =>
+      [...checks()].map(([check, isFailing]) => ({ labels: { check }, value: flag(isFailing) })),
+  ),
+  labelled(
+    'quorate_cluster_info',
+    ['cluster_id', 'history_id'],
+    'The ids of the cluster and of its history, in hexadecimal. The latter is empty while the member knows none. The value is always 1.',
+    ({ replica }) => {
+      const { clusterId, historyId } = replica.status();
+      return [
+        {
+          labels: { cluster_id: clusterId.toString(16), history_id: historyId?.toString(16) ?? '' },
+          value: 1,
+        },
+      ];
+    },
   ),
   {
     name: 'quorate_leader_handovers_total',

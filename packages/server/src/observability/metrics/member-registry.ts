@@ -27,6 +27,7 @@ export class MemberRegistry implements WriteMeter, CommitMeter {
   #logBytes = 0;
   #peers: MetricSources['peers'] = () => [];
   #certificates: MetricSources['certificates'] = () => [];
+  #checks: MetricSources['checks'] = () => new Map();
   #sources: MetricSources | null = null;
 
   flushed(durationMs: number): void {
@@ -56,12 +57,18 @@ export class MemberRegistry implements WriteMeter, CommitMeter {
     this.#certificates = certificates;
   }
 
+  /** Sets the source of the metric about the checks of `quorate doctor`. */
+  followChecks(checks: MetricSources['checks']): void {
+    this.#checks = checks;
+  }
+
   /** Adds the metrics of the member. Called once, when the member is complete. */
   describe(member: DescribedMember): void {
     this.#sources = {
       ...member,
       peers: () => this.#peers(),
       certificates: () => this.#certificates(),
+      checks: () => this.#checks(),
       logBytes: () => this.#logBytes,
       disk: this.#disk,
     };
