@@ -4,13 +4,14 @@ import { CliError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
 import { explainNoSpace } from '../connection/largest-prefixes.ts';
 import type { Context } from '../context.ts';
-import { checkCluster } from '../doctor/cluster-checks.ts';
-import { doctorLimits, type ExaminedMember } from '../doctor/examination.ts';
+import { checkCluster, checkLeader } from '../doctor/cluster-checks.ts';
+import { doctorLimits, type ExaminedMember, type Finding } from '../doctor/examination.ts';
 import { formatFindings } from '../doctor/format-findings.ts';
 import { findTwoHistories } from '../doctor/history-id-check.ts';
 import { checkMember } from '../doctor/member-checks.ts';
 import { ServiceProbe } from '../doctor/service.ts';
 import { tellsOfSecret } from '../doctor/silence-advice.ts';
+import { findStale } from '../doctor/stale-check.ts';
 import { checkClusterVersion } from '../doctor/version-check.ts';
 import { counted, formatId, parseDuration } from '../format/units.ts';
 import { Survey } from '../doctor/survey.ts';
@@ -19,7 +20,7 @@ import { readClusterVersion } from '../connection/read-cluster-version.ts';
 
 const description = `Checks a cluster and prints how to repair what is wrong.
 
-The command asks every endpoint and every member. It checks that they are one cluster with one history and the same settings, and the leader, the quorum, the releases, the alarms and the backup. Each voter must follow the leader and have caught up, and the leader looks whether the backup's objects are still there. Each member examines its disk, peers, clock and certificates, and reports recurring warnings and alert conditions. The exit code is 1 if a check has failed, and 0 if there are only warnings. To wait until a member can be stopped, use "quorate member safe-to-stop".`;
+The command asks every endpoint and every member. It checks that they are one cluster with one history and the same settings, and the leader, the quorum, the releases, the alarms and the backup. Each voter must follow the leader and have caught up, and the leader looks whether the backup's objects are still there. Each member examines its disk, peers, clock and certificates, and reports recurring warnings and alert conditions. If there are two histories, or the alarm STALE is raised, the command reports that and skips the other checks. The exit code is 1 if a check has failed, and 0 if there are only warnings. To wait until a member can be stopped, use "quorate member safe-to-stop".`;
 
 /** `quorate doctor` */
 export function addDoctor(program: Command, cli: Invocation): void {
@@ -34,12 +35,17 @@ export function addDoctor(program: Command, cli: Invocation): void {
     const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
     const survey = new Survey(cli, options, call);
     const { members, others, committed } = await examine(survey, new ServiceProbe(cli, options, call), call);
+    const report = async (findings: readonly Finding[]): Promise<void> => {
+      await cli.print(options, { findings }, formatFindings(findings, context));
+      const failures = findings.filter(({ severity }) => severity === 'failure').length;
+      if (failures > 0) throw new CliError(`${counted(failures, 'check')} failed`, { isReported: true });
+    };
+    // In these two cases the other checks would show only symptoms, and their advice could destroy the data that is to be kept.
     const twoHistories = findTwoHistories([...members, ...others]);
-    if (twoHistories !== null) {
-      // The other checks would compare unrelated logs, and their advice could destroy the data that is to be kept.
-      await cli.print(options, { findings: [twoHistories] }, formatFindings([twoHistories], context));
-      throw new CliError('1 check failed', { isReported: true });
-    }
+    if (twoHistories !== null) return report([twoHistories]);
+    const stale = findStale(members);
+    // Clearing the alarm needs a leader.
+    if (stale.length > 0) return report([checkLeader(members), ...stale]);
     const hasSecret = survey.usesSecret || members.some(tellsOfSecret);
     // Listing the alarms needs a leader, and would wait for one until the timeout.
     const isLeaderless = members.every(({ status }) => status === null || status.leader === 0n);
@@ -54,14 +60,11 @@ export function addDoctor(program: Command, cli: Invocation): void {
       members.find(({ member }) => member.id === id)?.name ?? formatId(id);
     const answering = members.flatMap(({ endpoint, status }) => (status === null ? [] : (endpoint ?? [])));
     const version = await readClusterVersion(answering, open, call);
-    const findings = [
+    return report([
       ...checkCluster(members, alarms, largest, others, hasSecret),
       ...checkClusterVersion(version),
       ...members.flatMap((member) => checkMember(member, nameOf, committed, { members, hasSecret })),
-    ];
-    await cli.print(options, { findings }, formatFindings(findings, context));
-    const failures = findings.filter(({ severity }) => severity === 'failure').length;
-    if (failures > 0) throw new CliError(`${counted(failures, 'check')} failed`, { isReported: true });
+    ]);
   });
 }
 

@@ -1,5 +1,5 @@
 import type { MemberStatus, QuorateClient } from '@quorate/client';
-import { notJoinedReason } from '@quorate/protocol/internal/findings';
+import { alarmAdvice, isStaleMessage, notJoinedReason } from '@quorate/protocol/internal/findings';
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
@@ -11,6 +11,7 @@ import { stageOf } from '../format/upgrade.ts';
 import { silentLeader } from '../doctor/cluster-checks.ts';
 import { commonHistoryId } from '../doctor/history-id-check.ts';
 import { checkIdentity } from '../doctor/identity-check.ts';
+import { findStale } from '../doctor/stale-check.ts';
 import { addressOf, Survey, type SurveyedMember } from '../doctor/survey.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { styled } from '../output.ts';
@@ -31,7 +32,7 @@ type Report = {
 
 const description = `Shows the role, the log position and the data size of every member.
 
-The command asks every given endpoint and every member. VERSION is the member's release of Quorate, and lines below the table have the history id and the cluster version. Another says so if nilext writes are on. With --json, "historyId" of each member has its history id or null, "clusterVersion" has that version, "nilext" is true or false, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 1 if more than one cluster or history answers, and 4 if no member leads.`;
+The command asks every given endpoint and every member. VERSION is the member's release of Quorate, and lines below the table have the history id and the cluster version. Another says so if nilext writes are on. With --json, "historyId" of each member has its history id or null, "clusterVersion" has that version, "nilext" is true or false, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 1 if more than one cluster or history answers, and 4 if no member leads or the alarm STALE is raised.`;
 
 /** `quorate status` */
 export function addStatus(program: Command, cli: Invocation): void {
@@ -46,7 +47,10 @@ export function addStatus(program: Command, cli: Invocation): void {
     const survey = new Survey(cli, options, call);
     const { members, others } = await survey.all((client, url) => client.release(url, call));
     const [identity, ...rest] = checkIdentity(members, others);
-    const problems = [identity, ...rest].flatMap(({ severity, text }) => (severity === 'ok' ? [] : text));
+    const stale = findStale(members);
+    const problems = [identity, ...rest, ...stale].flatMap(({ severity, text }) =>
+      severity === 'ok' ? [] : text,
+    );
     const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
     const reports = members.map(toReport);
     const urls = members.flatMap(({ endpoint }, at) =>
@@ -63,6 +67,10 @@ export function addStatus(program: Command, cli: Invocation): void {
     );
     if (identity.severity === 'failure') {
       throw new CliError('more than one cluster answers', { hint: identity.advice ?? '' });
+    }
+    if (stale.length > 0) {
+      const details = { exitCode: exitCodes.unavailable.code, hint: alarmAdvice.STALE };
+      throw new CliError('the cluster serves nothing, because of the alarm STALE', details);
     }
     if (reports.some((report) => report.status?.isLeader === true)) return;
     throw new CliError('no member leads', {
@@ -118,7 +126,7 @@ function toTable(reports: readonly Report[], { stdout }: Context): string {
   });
   const remarks = reports.flatMap(({ name, status, problem }) => [
     ...(problem === null ? [] : [`${name}: ${problem}\n`]),
-    ...(status?.errors ?? []).map((each) => `${name}: ${each}\n`),
+    ...(status?.errors ?? []).filter((each) => !isStaleMessage(each)).map((each) => `${name}: ${each}\n`),
   ]);
   return formatTable(headings, rows) + remarks.join('');
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Alarm, MemberDiagnosis, MemberStatus } from '@quorate/client';
 import { ManualClock } from '@quorate/replica/testing';
@@ -8,6 +9,9 @@ import { checkCluster } from './cluster-checks.ts';
 import type { ExaminedMember } from './examination.ts';
 import { checkMember } from './member-checks.ts';
 import { diagnosisOf, down, examined, gib, statusOf, three } from '../../testing/examined-members.ts';
+
+const root = join(import.meta.dirname, '../../../../..');
+const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 
 /** The checks that complain. */
 function doctor(members: readonly ExaminedMember[], alarms: readonly Alarm[] = [], committed = 0): string[] {
@@ -71,6 +75,10 @@ test('doctor reports the condition of every alert', async () => {
     QuorumAtRisk: ['quorum', third(down)],
     MemberDown: ['reachable', third(down)],
     MemberAlone: ['leader', status({ leader: 0n })],
+    PeerUnreachable: [
+      'peers',
+      diagnosed({ peers: diagnosisOf().peers.map((peer) => ({ ...peer, problem: 'timed out' })) }),
+    ],
     ManyLeaderChanges: ['elections', await after(15, { leaderChanges: 5 })],
     DiskHangs: ['disk', disk({ problem: 'the disk hangs' })],
     SlowDisk: ['slow flushes', await after(5, { flushes: 99, slowFlushes: 1 })],
@@ -84,6 +92,8 @@ test('doctor reports the condition of every alert', async () => {
     DiskNearlyFull: ['disk', disk({ freeBytes: 9.9 * gib })],
     Alarm: ['alarms', doctor(three, [{ memberId: 1n, type: 'CORRUPT' }])],
     MemberIsolated: ['data', condition({ isIsolated: true })],
+    Split: ['identity', status({ clusterId: 8n })],
+    CheckFails: ['flush', disk({ flushMs: [100] })],
     CertificateExpires: [
       'certificate',
       condition({ expiries: [{ file: 'a', fromMs: 0, untilMs: 10 * 86_400_000 }] }),
@@ -97,12 +107,77 @@ test('doctor reports the condition of every alert', async () => {
     BackupNotWritten: ['backup', diagnosed({ backup })],
     BackupGap: ['backup gaps', await after(60, { backupGaps: 1 })],
   };
-  const rules = readFileSync(new URL('../../../../../deploy/monitoring/rules.yaml', import.meta.url), 'utf8');
+  const rules = read('deploy/monitoring/rules.yaml');
   assert.deepEqual(
     Object.keys(alerts),
     rules.match(/(?<=- alert: )\w+/g)?.map((name) => name.replace('Quorate', '')),
   );
   for (const [alert, [check, found]] of Object.entries(alerts)) assert.ok(found.includes(check), alert);
+});
+
+/**
+ * For each place in a file that can make a failure, in order, the alerts that report it. The concerns of a member are one such
+ * place: `quorate_check_failing` has every concern that is a failure, so a new one needs no rule of its own.
+ */
+const alertsOfFailures: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+  'agreement-checks.ts': { 'a backup that is not shared': ['BackupBehind'] },
+  'cluster-checks.ts': {
+    leader: ['Down', 'NoLeader', 'MemberDown'],
+    quorum: ['NoLeader', 'QuorumAtRisk', 'DiskHangs'],
+    'the findings of backup-findings.ts': ['BackupNotWritten', 'BackupBehind'],
+    'no list of alarms': ['NoLeader', 'WritesFail'],
+    'NOSPACE of a silent member': ['Alarm'],
+    'any other alarm': ['Alarm'],
+  },
+  'history-id-check.ts': { 'two histories': ['Split'] },
+  'identity-check.ts': { 'two cluster ids': ['Split'], 'two clusters with one id': ['Split'] },
+  'member-checks.ts': {
+    concerns: ['CheckFails', 'Alarm', 'MemberIsolated'],
+    reachable: ['Down', 'MemberDown', 'PeerUnreachable'],
+    service: ['NoLeader', 'MemberAlone', 'MemberLags', 'DiskHangs', 'MemberIsolated'],
+    quota: ['SpaceLow'],
+    progress: ['MemberLags'],
+    'a disk that fails': ['CheckFails', 'DiskHangs'],
+    flush: ['CheckFails', 'SlowDisk'],
+    'a full disk': ['DiskNearlyFull'],
+    peers: ['PeerUnreachable', 'MemberDown'],
+    clock: ['CheckFails'],
+  },
+  'stale-check.ts': { STALE: ['Alarm'] },
+  'backup-findings.ts': { 'a leader without a backup': ['BackupNotWritten'], age: ['BackupBehind'] },
+};
+
+test('every failure of doctor has an alert, which the tests of the rules make fire', () => {
+  const folder = 'packages/cli/src/command-line/doctor';
+  const files = [
+    ...readdirSync(join(root, folder)).map((name) => `${folder}/${name}`),
+    'packages/cli/src/command-line/commands/doctor.ts',
+    'packages/protocol/src/findings/backup-findings.ts',
+  ].filter((file) => !file.endsWith('.test.ts'));
+  // Every severity that is not literally `ok` or `warning` counts.
+  const mayFail = /(\.found\(|(?<!readonly |found\()\b(level|severity):)(?!\s*'(ok|warning)',)/g;
+  const found = files.flatMap((file) => {
+    const places = read(file).match(mayFail);
+    return places === null ? [] : [[file.split('/').at(-1), places.length]];
+  });
+  const listed = Object.entries(alertsOfFailures).map(([file, places]) => [file, Object.keys(places).length]);
+  assert.deepEqual(
+    Object.fromEntries(found),
+    Object.fromEntries(listed),
+    'give the new failure a metric and a rule, and list it',
+  );
+  const rules = read('deploy/monitoring/rules.yaml');
+  const ruleTests = read('deploy/monitoring/rules.test.yaml');
+  for (const [failure, alerts] of Object.values(alertsOfFailures).flatMap((places) =>
+    Object.entries(places),
+  )) {
+    assert.ok(alerts.length > 0, failure);
+    for (const alert of alerts) {
+      assert.ok(rules.includes(`- alert: Quorate${alert}\n`), `${failure}: no rule ${alert}`);
+      const fires = new RegExp(`labels: .*"Quorate${alert}"|alertname: Quorate${alert}\\s+exp_alerts`);
+      assert.ok(fires.test(ruleTests), `${failure}: no test makes ${alert} fire`);
+    }
+  }
 });
 
 test('doctor forgets what is over, and passes what is within the limits', async () => {

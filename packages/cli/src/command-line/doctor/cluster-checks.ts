@@ -7,7 +7,7 @@ import { checkHistory } from './history-check.ts';
 import { checkIdentity } from './identity-check.ts';
 import { waitingAdvice } from './running-advice.ts';
 import { namesHungDisk } from './service.ts';
-import { adviceForRunning } from './silence-advice.ts';
+import { adviceForOtherHistory, adviceForRunning } from './silence-advice.ts';
 import type { Answer } from './survey.ts';
 
 /** Checks the cluster as a whole. `alarms` is null if no member returned them. `largest` explains NOSPACE. */
@@ -43,7 +43,7 @@ export function silentLeader(
   return leader ? { text: `the leader ${leader.name} does not answer`, advice: unreachableAdvice } : null;
 }
 
-function checkLeader(members: readonly ExaminedMember[]): Finding {
+export function checkLeader(members: readonly ExaminedMember[]): Finding {
   const check = new Check('leader');
   const leaders = members.filter(({ status }) => status?.isLeader === true);
   const [leader, second] = leaders;
@@ -68,13 +68,14 @@ function checkLeader(members: readonly ExaminedMember[]): Finding {
     const advice = 'One of them is cut off, or the leader has just changed: run the command again.';
     return check.found('warning', text, advice);
   }
-  const alone = members.filter(({ status }) => status?.leader === 0n).map(({ name }) => name);
+  const alone = members.filter(({ status }) => status?.leader === 0n);
   if (alone.length > 0) {
     const advice =
+      alone.map((member) => adviceForOtherHistory(member, members)).find((each) => each !== null) ??
       'Read their logs. Check the network between the peer ports, and the certificates of the members.';
     return check.found(
       'warning',
-      `${leader.name} leads, but no leader is known to ${alone.join(', ')}`,
+      `${leader.name} leads, but no leader is known to ${alone.map(({ name }) => name).join(', ')}`,
       advice,
     );
   }

@@ -1,5 +1,5 @@
 import type { MemberDiagnosis } from '@quorate/client';
-import type { Level } from '@quorate/protocol/internal/findings';
+import { type Level, probeLimits } from '@quorate/protocol/internal/findings';
 import type { LocatedMember } from '../connection/located-member.ts';
 import type { Service } from './service.ts';
 import type { Answer } from './survey.ts';
@@ -30,10 +30,7 @@ export type Finding = {
 
 /** Limits that only this command checks. The console shares the others. */
 export const doctorLimits = {
-  /** Each write waits until a majority has flushed it, and a slow disk also delays heartbeats. */
-  flushMs: { warning: 10, failure: 100 },
-  /** Only logs and leases depend on the clocks. Such an offset means that no time service sets them. */
-  clockOffsetMs: { warning: 500, failure: 10_000 },
+  ...probeLimits,
   /** Entries that another member had committed before this one was asked. */
   lagEntries: { warning: 600, failure: Infinity },
 } as const;

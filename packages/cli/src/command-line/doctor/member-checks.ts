@@ -2,7 +2,7 @@ import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
 import { levelOf, limits, notJoinedReason } from '@quorate/protocol/internal/findings';
 import { formatBytes } from '../format/units.ts';
 import { Check, doctorLimits, type ExaminedMember, type Finding, type Surroundings } from './examination.ts';
-import { adviceByPeers, adviceForPeer, adviceForRunning } from './silence-advice.ts';
+import { adviceByPeers, adviceForOtherHistory, adviceForPeer, adviceForRunning } from './silence-advice.ts';
 
 /** Checks one member. `nameOf` returns the name of any member. `committed` is an index that it should have applied. */
 export function checkMember(
@@ -52,6 +52,7 @@ function checkSilent(member: ExaminedMember, { members, hasSecret }: Surrounding
     : 'If it is lost for good, use "quorate member remove" and then "quorate member add".';
   const advice =
     adviceForRunning(member, hasSecret) ??
+    adviceForOtherHistory(member, members) ??
     adviceByPeers(member, members) ??
     `Start the member and read its log. ${replace}`;
   return new Check('reachable', name).found('failure', text, advice);
@@ -144,11 +145,13 @@ function checkPeers(
     return unreached.map(({ memberId, problem }) => {
       const text = `does not reach ${nameOf(memberId)}: ${problem}`;
       const peer = members.find((each) => each.member.id === memberId);
-      const advice = adviceForPeer(member, peer, {
-        name: nameOf(memberId),
-        problem: problem ?? '',
-        hasSecret,
-      });
+      const advice =
+        (peer && adviceForOtherHistory(peer, members)) ??
+        adviceForPeer(member, peer, {
+          name: nameOf(memberId),
+          problem: problem ?? '',
+          hasSecret,
+        });
       return new Check('peers', name).found('failure', text, advice);
     });
   }

@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type CallOptions, type ClusterMember, QuorateError, type QuorateErrorCode } from '@quorate/client';
 import { readClusterReport } from '@quorate/client/internal/reports';
 import { AlarmType, type ClusterReport } from '@quorate/protocol/internal';
+import { isStaleMessage } from '@quorate/protocol/internal/findings';
 import type { ConnectionOptions } from '../connection/connection.ts';
 import type { LocatedMember } from '../connection/located-member.ts';
 import type { Invocation } from '../invocation.ts';
@@ -75,6 +76,7 @@ export class ServiceProbe {
   async #read({ endpoint, status }: Surveyed, hasLeader: boolean): Promise<Service | null> {
     if (endpoint === null || status === null) return null;
     if (status.errors.some(namesHungDisk)) return { kind: 'out', reason: 'has a disk that hangs' };
+    if (status.errors.some(isStaleMessage)) return { kind: 'out', reason: 'has the alarm STALE' };
     // The read would wait for a leader until the timeout.
     if (!hasLeader) return { kind: 'out', reason: 'knows no leader' };
     try {
@@ -138,6 +140,7 @@ export function judgeReport({ members }: ClusterReport, id: bigint, committed: n
   if (state === undefined) return out(`does not answer the other members: ${problem ?? 'it is no member'}`);
   if ((state.diskHungMs ?? 0) > 0) return out('has a disk that hangs');
   if (alarms.includes(AlarmType.CORRUPT)) return out('has the alarm CORRUPT');
+  if (alarms.includes(AlarmType.STALE)) return out('has the alarm STALE');
   if (state.leader === 0n) return out('knows no leader');
   if (members.some((each) => (each.state?.term ?? 0) > state.term && each.state?.leader !== 0n)) {
     return out('follows an earlier leader');

@@ -43,3 +43,21 @@ test('with a secret, nothing advises member add', () => {
   assert.doesNotMatch(adviceFor('the peer is not connected', down), /member add/);
   assert.doesNotMatch(JSON.stringify(checkCluster([examined(1)], [], '', [], true)), /member add/);
 });
+
+test('a member with another history is named as such, whether it runs or has stopped', () => {
+  const text = 'n2 has the data of another history, and takes no part in this cluster';
+  const concerns = [{ check: 'log', isFailure: false, text, advice: '' }];
+  const peers = [{ memberId: 2n, problem: 'no answer', roundTripMs: 0, clockOffsetMs: 0, version: '' }];
+  for (const second of [{}, down]) {
+    const members = [examined(1, { diagnosis: diagnosisOf({ peers, concerns }) }), examined(2, second)];
+    const failures = members
+      .flatMap((member) => checkMember(member, (id) => `n${id}`, 0, { members, hasSecret: true }))
+      .filter(({ severity }) => severity === 'failure');
+    assert.equal(failures.length, second === down ? 2 : 1);
+    for (const { advice } of failures)
+      assert.match(advice, /^n2 has the data of another history.*#two-histories/);
+  }
+  assert.match(adviceFor('it has the data of another history: 3 keys', {}), /#two-histories/);
+  // It may have stopped before any member has met its history.
+  assert.doesNotMatch(adviceFor('the peer is not connected: connect ECONNREFUSED', down), /firewall/);
+});

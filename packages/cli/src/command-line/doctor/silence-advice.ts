@@ -9,6 +9,23 @@ const clockAdvice =
 const trustAdvice =
   'Check that both sides have certificates from the same CA, and that their clocks are right. The log of the member that refuses says why.';
 
+const historyAdvice =
+  'has the data of another history, as after a start on an empty directory or on an old copy. The network is not the cause. Its log describes both sides. Delete no data directory before you have chosen one: see docs/operating/troubleshooting.md#two-histories.';
+
+/** What to do if the other members have met another history at this one. They remember that after it has stopped. */
+export function adviceForOtherHistory(
+  { member, name }: ExaminedMember,
+  members: readonly ExaminedMember[],
+): string | null {
+  const said = 'has the data of another history';
+  const isKnown = members.some(
+    ({ diagnosis }) =>
+      diagnosis?.concerns?.some(({ text }) => text.startsWith(`${name} ${said}`)) === true ||
+      diagnosis?.peers.some(({ memberId, problem }) => memberId === member.id && problem?.includes(said)),
+  );
+  return isKnown ? `${name} ${historyAdvice}` : null;
+}
+
 /** What to do about an address that gives no status, although something runs there. Null if nothing is known to run. */
 export function adviceForRunning({ problem, code }: Answer, hasSecret: boolean): string | null {
   if (notJoinedReason(problem ?? '') !== null) return waitingAdvice;
@@ -53,6 +70,9 @@ export function adviceForPeer(
     return `Read the log of ${name}, which ends the connection. ${hasSecret ? secretAdvice : trustAdvice}`;
   }
   if (problem.includes('answers at')) return `Read the logs of both: the peer URL of ${name} is reachable.`;
+  if (peer?.status === null && problem.includes('ECONNREFUSED')) {
+    return `Start ${name}. If it stops again, its log says why.`;
+  }
   return `Start ${name}, or open the firewall for its peer URL.`;
 }
 
