@@ -36,7 +36,7 @@ const loginMessages: ReadonlySet<string> = new Set([
   'etcdserver: revision of auth store is old',
 ]);
 
-/** Refusals of changes to the cluster, whose codes say less. */
+/** Refusals whose codes say less. */
 const hintsOfMessages: ReadonlyMap<string, string> = new Map([
   [
     'can only promote a learner member which is in sync with leader',
@@ -50,6 +50,10 @@ const hintsOfMessages: ReadonlyMap<string, string> = new Map([
   [
     'unhealthy cluster',
     'First start the members that do not answer, or remove those that are lost for good.',
+  ],
+  [
+    'corrupt cluster',
+    'The member serves no data because of the alarm CORRUPT or STALE. See the page Cluster.',
   ],
   ['not leader', 'The leader runs an older release. "quorate member transfer" works with it.'],
 ]);

@@ -1,13 +1,14 @@
 import { useState } from 'preact/hooks';
-import { alarmAdvice, type AlarmType } from '@quorate/protocol/internal/findings';
+import { alarmAdvice, type AlarmType, isStaleMessage } from '@quorate/protocol/internal/findings';
 import type { Api } from '../../api/api.ts';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import { may } from '../../api/rights.ts';
+import { usePolled } from '../../api/use-polled.ts';
 import { Button } from '../../components/button.tsx';
 import { ConfirmDialog } from '../../components/confirm-dialog.tsx';
 import { formatCount } from '../../components/units.ts';
 import { LargestPrefixes } from '../usage/largest-prefixes.tsx';
-import { changeAlarm, compact, jsonId } from './cluster-methods.ts';
+import { changeAlarm, compact, jsonId, memberStatus } from './cluster-methods.ts';
 import { nameOf } from './quorum.ts';
 
 type AlarmsProps = { readonly api: Api; readonly report: ClusterReport };
@@ -15,10 +16,43 @@ type AlarmProps = AlarmsProps & { readonly member: MemberReport; readonly type: 
 
 /** The raised alarms, with what to do about them. Nothing if there are none. */
 export function Alarms({ api, report }: AlarmsProps) {
-  return report.members.flatMap((member) =>
-    member.alarms.map((type) => (
-      <Alarm key={`${member.id} ${type}`} api={api} report={report} member={member} type={type} />
-    )),
+  const isStale = report.members.some(({ alarms }) => alarms.includes('STALE'));
+  const others = report.members.flatMap((member) =>
+    member.alarms
+      .filter((type) => type !== 'STALE')
+      .map((type) => (
+        <Alarm key={`${member.id} ${type}`} api={api} report={report} member={member} type={type} />
+      )),
+  );
+  return isStale ? [<StaleAlarm key="STALE" api={api} />, ...others] : others;
+}
+
+/** This alarm concerns all members, and clearing it is a decision about data. */
+function StaleAlarm({ api }: { readonly api: Api }) {
+  const [isAsking, setAsking] = useState(false);
+  const { value } = usePolled((signal) => api.call(memberStatus, {}, signal), 5_000);
+  return (
+    <section class="notice alarm" aria-label="Alarm STALE">
+      <strong>The cluster has raised the alarm STALE</strong>
+      {value?.errors?.filter(isStaleMessage).map((text) => (
+        <p key={text}>{text}</p>
+      ))}
+      <p>{alarmAdvice.STALE}</p>
+      <div class="actions">
+        {may.administer() && <Button onClick={() => setAsking(true)}>Keep the data of the cluster</Button>}
+      </div>
+      {isAsking && (
+        <ConfirmDialog
+          title="Keep the data of the cluster?"
+          consequence="The cluster serves again, without the acknowledged writes that it lacks. The same cause does not raise the alarm again."
+          action="Clear the alarm"
+          isDangerous
+          command="quorate alarm disarm"
+          onConfirm={() => api.call(changeAlarm, { action: 'DEACTIVATE', memberID: '0', alarm: 'STALE' })}
+          onClose={() => setAsking(false)}
+        />
+      )}
+    </section>
   );
 }
 

@@ -18,6 +18,7 @@ export const changeAlarm = method<
   { readonly action: 'DEACTIVATE'; readonly memberID: string; readonly alarm: string },
   object
 >('maintenance/alarm');
+export const memberStatus = method<object, { readonly errors?: readonly string[] }>('maintenance/status');
 
 /** The id of a member as the gateway reads it. */
 export function jsonId(hexadecimal: string): string {

@@ -33,6 +33,7 @@ test('one sentence says how the cluster is', () => {
     ],
     [reportOf(memberOf(1, { alarms: ['NOSPACE'] }), memberOf(2), memberOf(3)), 'failure', /no space/],
     [reportOf(memberOf(1), memberOf(2, { alarms: ['CORRUPT'] }), memberOf(3)), 'failure', /damaged/],
+    [reportOf(memberOf(1, { alarms: ['STALE'] })), 'failure', /lacks acknowledged writes/],
   ] as const;
   for (const [report, level, text] of cases) {
     const { sentence, explanation, ...health } = healthOf(report);

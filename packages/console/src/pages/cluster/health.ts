@@ -44,6 +44,10 @@ export function healthOf(report: ClusterReport): Health {
   const isLost = spareOf(quorum) < 0;
   if (leader === null || isLost) return failureOf(quorum, isLost, lonelyReporterOf(report));
   const alarms = members.flatMap((member) => member.alarms);
+  if (alarms.includes('STALE')) {
+    const explanation = 'No member serves until an administrator decides which data to keep.';
+    return { level: 'failure', sentence: 'The cluster lacks acknowledged writes.', explanation };
+  }
   if (alarms.includes('CORRUPT')) {
     const explanation =
       'A member whose data differs from that of the others serves nothing until it is repaired.';
