@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { DataDirectory, StorageError } from '@quorate/storage';
+import { DataDirectory } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
 import type { BackupOptions } from '../backup/backup-options.ts';
-import { CliError, messageOf } from '../cli-error.ts';
+import { messageOf } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { type Comparison, compareCopies, type LogCopy } from './position.ts';
 import { readDirectory } from './read-directory.ts';
@@ -40,7 +40,6 @@ export async function compareWithNeighbours(
     try {
       neighbours.push(await readDirectory(other, other));
     } catch (error) {
-      if (!(error instanceof StorageError || error instanceof CliError)) throw error;
       notes.push(`${other} was not compared: ${messageOf(error)}`);
     }
   }
