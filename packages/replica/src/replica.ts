@@ -140,7 +140,10 @@ export class Replica {
     staleAlarms.set(this, staleAlarm);
     driver.add(staleAlarm);
     const date = new ClusterDate(driver);
-    this.#shipper = options.backup === undefined ? null : new Shipper(driver, date, options.backup);
+    this.#shipper =
+      options.backup === undefined
+        ? null
+        : new Shipper(driver, date, options.backup, { alarm: staleAlarm, history });
     const snapshots = new Snapshots(driver, this.#shipper);
     this.#snapshots = snapshots;
     this.#membership = new Membership(driver);

@@ -33,7 +33,7 @@ export type OwnChain = {
 };
 
 /** Each copy of this cluster has left a chain, and so has each history without an id. Each costs two listings. */
-const examinedMax = 8;
+export const examinedMax = 8;
 
 /** Finds the chain that this member may continue. Another history id rules a chain out, but only the log proves one: a copy has the same id. */
 export class ChainFinder {
@@ -41,6 +41,8 @@ export class ChainFinder {
   readonly own = new Set<string>();
   /** The end of a chain that could not be judged, as by a member that came by a snapshot. It serves only the status. */
   unproven: ChainPoint | null = null;
+  /** The last chain of this cluster id at the last search, whatever its history. */
+  newest: string | undefined;
   /** The chains that hold another history, or that this member's key does not open. */
   readonly #refused = new Set<string>();
   readonly #driver: Driver;
@@ -59,6 +61,7 @@ export class ChainFinder {
   async find(known: OwnChain | null, attempt: Attempt): Promise<OwnChain | null> {
     const { clusterId } = this.#driver.options;
     const listed = await listChains(this.#options.bucket, clusterId, attempt);
+    this.newest = listed.at(-1);
     if (listed.length > 0) await this.#histories.refresh(attempt);
     const chains = listed
       .filter((chain) => !this.#refused.has(chain) && !this.#histories.isOfOther(chain))
@@ -70,6 +73,11 @@ export class ChainFinder {
     for (const result of results) {
       if (result.status === 'rejected') throw result.reason;
       if (result.value !== null && (best === null || isBetter(result.value, best))) best = result.value;
+    }
+    // The cluster has gone on in another chain, so this member will never prove the rest of one that is still ahead.
+    for (const result of results) {
+      if (result.status === 'fulfilled' && result.value?.isAhead === true && result.value !== best)
+        this.own.delete(result.value.id.chain);
     }
     return best;
   }
@@ -114,7 +122,8 @@ export class ChainFinder {
     const { appliedIndex } = this.#driver.store;
     const end = objects.findLast(({ index }) => index <= appliedIndex);
     if (end === undefined) return null;
-    if (isAhead === 'foreign') return this.#refuse(id, 'it has entries that this cluster has not committed');
+    if (isAhead === 'foreign')
+      return this.refuse(id.chain, 'it has entries that this cluster has not committed');
     const isKnown =
       known?.id.chain === id.chain && known.end.index === end.index && known.end.link === end.link;
     const verdict = isKnown ? 'own' : await this.#log.judge(end, attempt);
@@ -123,7 +132,7 @@ export class ChainFinder {
       return null;
     }
     if (verdict === 'foreign' || (await this.#isForked(end, segments, attempt))) {
-      return this.#refuse(id, 'another cluster with the same id has written to it');
+      return this.refuse(id.chain, 'another cluster with the same id has written to it');
     }
     if (!this.own.has(id.chain) && !(await this.#opens(end, attempt))) return null;
     this.own.add(id.chain);
@@ -178,14 +187,16 @@ export class ChainFinder {
       return true;
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
-      this.#refuse(object, error.message);
+      this.refuse(object.chain, error.message);
       return false;
     }
   }
 
-  #refuse({ chain }: ChainId, reason: string): null {
-    this.#refused.add(chain);
+  /** From now on, this member neither continues nor removes the chain. */
+  refuse(chain: string, reason: string): null {
     this.own.delete(chain);
+    if (this.#refused.has(chain)) return null;
+    this.#refused.add(chain);
     const { logger = this.#driver.logger } = this.#options;
     logger.warn({ chain }, `does not continue or remove the backup chain ${chain}: ${reason}`);
     return null;

@@ -20,6 +20,7 @@ import { type Attempt, Job, waitAtMost } from './job.ts';
 import { Retention } from './retention.ts';
 import { Schedule } from './schedule.ts';
 import { type ChainState, type Role, shipping } from './shipper-state.ts';
+import { StaleCheck, type StaleCheckParts } from './stale-check.ts';
 import { Succession } from './succession.ts';
 import { Uploader } from './uploader.ts';
 import { WriteTimes } from './write-times.ts';
@@ -41,6 +42,7 @@ export class Shipper implements Feature {
   readonly #log: AppliedLog;
   readonly #histories: ChainHistories;
   readonly #finder: ChainFinder;
+  readonly #staleCheck: StaleCheck;
   readonly #uploader: Uploader;
   readonly #retention: Retention;
   readonly #schedule: Schedule;
@@ -51,7 +53,12 @@ export class Shipper implements Feature {
   #role: Role = { name: 'following', term: null, ledMs: -Infinity };
   #state: ChainState = { name: 'none', stored: null, unrestorableSinceMs: null };
 
-  constructor(driver: Driver, date: ClusterDate, options: BackupOptions) {
+  constructor(
+    driver: Driver,
+    date: ClusterDate,
+    options: BackupOptions,
+    parts: Pick<StaleCheckParts, 'alarm' | 'history'>,
+  ) {
     this.#driver = driver;
     this.#options = options;
     this.#schedule = new Schedule(options);
@@ -64,6 +71,12 @@ export class Shipper implements Feature {
     this.#date = new BackupDate(driver, date);
     this.#histories = new ChainHistories(driver, options);
     this.#finder = new ChainFinder(driver, options, this.#log, this.#histories);
+    this.#staleCheck = new StaleCheck(driver, options, {
+      ...parts,
+      log: this.#log,
+      histories: this.#histories,
+      finder: this.#finder,
+    });
     this.#uploader = new Uploader(driver, options, this.#log);
     this.#retention = new Retention(driver, date, options, this.#histories);
     this.#jobs = {
@@ -95,13 +108,16 @@ export class Shipper implements Feature {
     const overdueMs = Math.max(0, waitedMs - this.#limits.segmentEveryMs);
     const countedMs = Math.min(waitedMs, defaultBackupLimits.segmentEveryMs + overdueMs);
     const ageMs = Math.round(Math.max(countedMs, nowMs - (this.#state.unrestorableSinceMs ?? nowMs)));
+    const problem = this.#staleCheck.isHolding
+      ? 'nothing is uploaded while the alarm STALE is raised'
+      : this.#date.problem;
     return {
       url: this.#options.bucket.url,
       state: isLeader ? (failure === null ? working : 'failing') : 'standby',
       ageMs: isLeader || ageMs > 3 * this.#limits.lookEveryMs ? ageMs : 0,
       revision: isRestorable ? chain.end.revision : null,
       span: isRestorable && chain.start !== null ? { from: chain.start, to: chain.end } : null,
-      error: (failure ?? retention.error)?.message ?? (isLeader ? this.#date.problem : null),
+      error: (failure ?? retention.error)?.message ?? (isLeader ? problem : null),
       ...this.#uploader.counts,
       ...this.#counts,
     };
@@ -141,6 +157,11 @@ export class Shipper implements Feature {
     this.turn();
     this.#noteCutPoint(nowMs);
     const { segments, snapshot, retention } = this.#jobs;
+    this.#staleCheck.ticked();
+    if (this.#staleCheck.isHolding) {
+      for (const job of [segments, snapshot, retention]) job.cancel();
+      return;
+    }
     const [maySend, maySnapshot, mayTidy] = [segments, snapshot, retention].map((job) => job.poll(nowMs));
     const { store, log, corruptionGate } = this.#driver;
     if (this.#role.term === null) {
@@ -190,6 +211,7 @@ export class Shipper implements Feature {
     const fromMs = clock.monotonicMs();
     if (
       isStopped ||
+      this.#staleCheck.isHolding ||
       (this.#role.name === 'following' &&
         fromMs - this.#role.ledMs > Math.min(handoverMaxMs, this.#limits.lookEveryMs))
     )
@@ -199,6 +221,7 @@ export class Shipper implements Feature {
       if (!this.#driver.isStopped && this.#pendingSinceMs !== null) {
         segments.start(async (attempt) => {
           if (!this.#isShipping) await this.#refreshChain(attempt);
+          if (this.#staleCheck.isHolding) return;
           if (this.#isShipping && this.#chain === null) await this.#begin(attempt);
           await this.#sendRest(attempt);
         });
@@ -302,6 +325,7 @@ export class Shipper implements Feature {
   async #lead(attempt: Attempt): Promise<void> {
     const { clock } = this.#driver;
     if (!this.#isShipping || this.#isRefreshDue(clock.monotonicMs())) await this.#refreshChain(attempt);
+    if (!this.#isShipping || this.#staleCheck.isHolding) return;
     if (this.#chain === null) return this.#begin(attempt);
     if (!(await this.#recordHistory(this.#chain, attempt))) return;
     // One segment a tick may be less than is written.
@@ -319,13 +343,25 @@ export class Shipper implements Feature {
     await this.#date.refresh();
     attempt.progressed();
     const found = await this.#findChain(known, attempt);
-    if (found !== null) await this.#backlog.noteUnseenWrites(found.end, attempt);
+    if (found !== null) {
+      this.#staleCheck.found(found);
+      await this.#backlog.noteUnseenWrites(found.end, attempt);
+    }
+    // Before that, a leader may not have applied its history id and its cluster version again.
+    const isInOffice = store.appliedTerm === this.#role.term;
+    const freshness = isInOffice ? await this.#staleCheck.check(found, attempt) : null;
     attempt.progressed();
     const [role, state] = [this.#role, this.#state];
-    if (role.name === 'searching' && store.appliedTerm === role.term) this.#role = shipping(role.term);
-    if (found === null) {
-      if (known !== null && this.#isShipping)
-        this.#giveUp('its end is not in the log of this member, or its objects have changed');
+    if (freshness === 'stale') return;
+    if (role.name === 'searching' && isInOffice) this.#role = shipping(role.term);
+    if (found === null || freshness === 'overruled') {
+      if (known !== null && this.#isShipping) {
+        this.#giveUp(
+          freshness === 'overruled'
+            ? 'the alarm STALE was cleared, which keeps the data of this cluster'
+            : 'its end is not in the log of this member, or its objects have changed',
+        );
+      }
       return;
     }
     const isSame = found.id.chain === known?.id.chain && found.end.index === known.end.index;
@@ -387,6 +423,7 @@ export class Shipper implements Feature {
     const replaced = previous !== undefined && this.#finder.own.has(previous) ? previous : null;
     const chain = nameChain(wallMs, newest, replaced, random);
     this.#finder.own.add(chain);
+    this.#staleCheck.witnessed.add(chain);
     this.#state.unrestorableSinceMs ??= this.#pendingSinceMs ?? clock.monotonicMs();
     this.#times.forgetThrough(index);
     const begun: OwnChain = {
@@ -439,6 +476,7 @@ export class Shipper implements Feature {
     const { appliedIndex } = this.#driver.store;
     for (let chain = this.#chain; chain?.isAhead === false; chain = this.#chain) {
       if (chain.end.index >= appliedIndex || this.#pendingSinceMs === null) return;
+      if (!this.#staleCheck.mayContinue(chain)) return;
       if (!(await this.#sendSegment(chain, attempt))) return;
     }
   }

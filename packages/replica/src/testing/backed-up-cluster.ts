@@ -10,7 +10,7 @@ import { openMemoryReader, plainSealer } from './plain-backup.ts';
 import { ReplicaCluster, type ReplicaClusterOptions } from './replica-cluster.ts';
 
 export type BackedUpOptions = Partial<
-  Pick<ReplicaClusterOptions, 'members' | 'seed' | 'raft' | 'dateAheadMs'>
+  Pick<ReplicaClusterOptions, 'members' | 'seed' | 'raft' | 'dateAheadMs' | 'versionPolicy'>
 > & {
   /** The content of the bucket, which another cluster may share. */
   readonly objects?: Map<string, Uint8Array>;
@@ -37,11 +37,13 @@ const limits: Partial<BackupLimits> = {
 export class BackedUpCluster extends ReplicaCluster {
   readonly bucket: MemoryBucket;
 
-  private constructor(options: BackedUpOptions) {
+  /** No member is started. */
+  constructor(options: BackedUpOptions) {
     super({
       members: options.members ?? 3,
       seed: options.seed ?? 100,
       ...(options.dateAheadMs === undefined ? {} : { dateAheadMs: options.dateAheadMs }),
+      ...(options.versionPolicy === undefined ? {} : { versionPolicy: options.versionPolicy }),
       raft: options.raft ?? {},
       limits: options.replicaLimits ?? {},
       compaction: { entries: 3, tailEntries: 0 },

@@ -1,0 +1,160 @@
+import {
+  BackupError,
+  type BackupObject,
+  type ChainId,
+  type ChainPoint,
+  decodeEntry,
+  linkAfter,
+  readSegment,
+  type SegmentObject,
+} from '@quorate/backup/internal';
+import type { StoreEntry } from '@quorate/kv';
+import { lineageOf, termStartIn } from '@quorate/kv/internal';
+import type { Driver } from '../driver/driver.ts';
+import type { BackupOptions } from '../options/backup-options.ts';
+import type { AppliedLog } from './applied-log.ts';
+import { allOf, listObjects } from './chain-names.ts';
+import type { Attempt } from './job.ts';
+import { isWriteWithoutRevision } from './write-times.ts';
+
+/** How a chain of this cluster's history relates to the cluster's log. */
+type Relation =
+  /** Nothing shows that it has an entry which the cluster lacks. */
+  | 'consistent'
+  /** It has a write that the cluster lacks. */
+  | 'lost-writes'
+  /** It ends with entries that the cluster lacks, and none of them is known to be a write. */
+  | 'foreign-tail'
+  /** All its segments are such a tail. So an earlier chain may show where the two logs part. */
+  | 'foreign';
+
+export type Comparison = { readonly kind: Relation; readonly end: ChainPoint };
+
+/** So many segments of a chain are compared with the log. Usually the names decide, or the last segment does. */
+const comparedMax = 8;
+
+/**
+ * Looks in a chain for proof of writes that the cluster lacks. Two logs that differ at an index share nothing after it. So the chain
+ * has such a write if its last revision is higher than one that either log had just before that index.
+ */
+export class ChainComparison {
+  readonly #driver: Driver;
+  readonly #options: BackupOptions;
+  readonly #log: AppliedLog;
+
+  constructor(driver: Driver, options: BackupOptions, log: AppliedLog) {
+    this.#driver = driver;
+    this.#options = options;
+    this.#log = log;
+  }
+
+  /** Null for a chain without objects. Rejects with a ReplicaError if the chain is ahead and no majority confirms the leader. */
+  async compare(id: ChainId, attempt: Attempt): Promise<Comparison | null> {
+    const { store, clock, electionTimeoutMs } = this.#driver;
+    const { bucket } = this.#options;
+    const snapshots = await allOf(listObjects(bucket, id, { kind: 'snapshot' }, attempt));
+    // The segments since the newest snapshot may have no write.
+    const fromIndex = snapshots.at(-2)?.index ?? 0;
+    const line = lineOf(await allOf(listObjects(bucket, id, { kind: 'segment', fromIndex }, attempt)));
+    const points = [...line, ...snapshots].toSorted((left, right) => left.index - right.index);
+    const [first, end] = [points[0], points.at(-1)];
+    if (first === undefined || end === undefined) return null;
+    // A member that has caught up after the listing has applied all that its cluster can have uploaded.
+    if (end.index > store.appliedIndex)
+      await this.#driver.catchUp({ deadlineMs: clock.monotonicMs() + 5 * electionTimeoutMs });
+    attempt.progressed();
+    // The logs differ at this index, and maybe before.
+    let foreignIndex = end.index > store.appliedIndex ? store.appliedIndex + 1 : Infinity;
+    let otherWriteIndex = 0;
+    const hasLostWrites = (): boolean =>
+      otherWriteIndex >= foreignIndex ||
+      end.revision > this.#revisionAtMost(Math.min(foreignIndex - 1, end.index)) ||
+      points.some(({ index, revision }) => index >= foreignIndex - 1 && revision < end.revision);
+    for (const segment of line.filter((each) => this.#isComparable(each)).slice(0, comparedMax)) {
+      const verdict =
+        segment.index > store.appliedIndex ? 'foreign' : await this.#log.judge(segment, attempt);
+      if (verdict === 'own' && segment.index === end.index) return { end, kind: 'consistent' };
+      if (verdict === 'foreign') foreignIndex = Math.min(foreignIndex, segment.index);
+      if (verdict === 'own' || hasLostWrites()) break;
+      const { entries, lastOtherWrite } = await this.#read(segment, attempt);
+      foreignIndex = Math.min(foreignIndex, await this.#firstForeign(entries, attempt));
+      otherWriteIndex = Math.max(otherWriteIndex, lastOtherWrite);
+    }
+    if (hasLostWrites()) return { end, kind: 'lost-writes' };
+    if (foreignIndex === Infinity) return { end, kind: 'consistent' };
+    const firstIndex = Math.min(first.index + 1, line.at(-1)?.firstIndex ?? Infinity);
+    return { end, kind: foreignIndex <= firstIndex ? 'foreign' : 'foreign-tail' };
+  }
+
+  /** The cluster's revision after an entry was no higher than this. */
+  #revisionAtMost(index: number): number {
+    const { store } = this.#driver;
+    return lineageOf(store).starts.find((start) => start.index > index)?.revision ?? store.revision;
+  }
+
+  /** Where the log is compacted, only the starts of its terms are left. */
+  #isComparable({ firstIndex, index }: SegmentObject): boolean {
+    const { starts } = lineageOf(this.#driver.store);
+    return (
+      index >= this.#log.firstIndex ||
+      starts.some((start) => firstIndex <= start.index && start.index <= index)
+    );
+  }
+
+  /** A segment that is damaged, has another key or is of a later release gives no entries. Its name still counts. */
+  async #read(
+    segment: SegmentObject,
+    attempt: Attempt,
+  ): Promise<{ entries: readonly StoreEntry[]; lastOtherWrite: number }> {
+    try {
+      const { entries } = await readSegment(this.#options, segment, attempt.signal);
+      attempt.progressed();
+      const write = entries.findLast((entry) => {
+        const command = decodeEntry(entry);
+        return command !== undefined && isWriteWithoutRevision(command);
+      });
+      return { entries, lastOtherWrite: write?.index ?? 0 };
+    } catch (error) {
+      if (!(error instanceof BackupError)) throw error;
+      const { logger = this.#driver.logger } = this.#options;
+      logger.info({ chain: segment.chain }, `compares a segment only by its name: ${error.message}`);
+      return { entries: [], lastOtherWrite: 0 };
+    }
+  }
+
+  /** The index of the first of these consecutive entries that the cluster is known to have otherwise, or Infinity. */
+  async #firstForeign(entries: readonly StoreEntry[], attempt: Attempt): Promise<number> {
+    const { store } = this.#driver;
+    const firstIndex = entries[0]?.index;
+    if (firstIndex === undefined) return Infinity;
+    const start = lineageOf(store).starts.find(({ index, id }) => {
+      const data = entries[index - firstIndex]?.data;
+      return data !== undefined && (data === null || termStartIn(data)?.id !== id);
+    });
+    const lastIndex = Math.min(firstIndex + entries.length - 1, store.appliedIndex, start?.index ?? Infinity);
+    for await (const piece of this.#log.read(
+      Math.max(firstIndex, this.#log.firstIndex),
+      lastIndex,
+      attempt,
+    )) {
+      const differing = piece.find((own) => {
+        const other = entries[own.index - firstIndex];
+        return other !== undefined && linkAfter(0, [own]) !== linkAfter(0, [other]);
+      });
+      if (differing !== undefined) return differing.index;
+    }
+    return start?.index ?? Infinity;
+  }
+}
+
+/** The last segment and those that lead to it, the newest first. */
+function lineOf(objects: readonly BackupObject[]): SegmentObject[] {
+  const line: SegmentObject[] = [];
+  for (const object of objects.toReversed()) {
+    const next = line.at(-1);
+    const leadsOn =
+      next === undefined || (object.index + 1 === next.firstIndex && object.link === next.previousLink);
+    if (object.kind === 'segment' && leadsOn) line.push(object);
+  }
+  return line;
+}

@@ -1,0 +1,123 @@
+import { type ChainPoint, chainStartMs, clockToleranceMs } from '@quorate/backup/internal';
+import { hasStaleReport, standingStaleReports } from '@quorate/kv/internal';
+import type { StaleReport } from '@quorate/protocol';
+import { formatDate } from '@quorate/protocol/internal';
+import type { Driver } from '../driver/driver.ts';
+import type { OwnHistory } from '../identity/own-history.ts';
+import type { StaleAlarm } from '../integrity/stale-alarm.ts';
+import type { BackupOptions } from '../options/backup-options.ts';
+import type { AppliedLog } from './applied-log.ts';
+import { ChainComparison } from './chain-comparison.ts';
+import { type ChainFinder, examinedMax, type OwnChain } from './chain-finder.ts';
+import type { ChainHistories } from './chain-histories.ts';
+import { listChains } from './chain-names.ts';
+import type { Attempt } from './job.ts';
+
+export type StaleCheckParts = {
+  readonly alarm: StaleAlarm;
+  readonly history: OwnHistory;
+  readonly log: AppliedLog;
+  readonly histories: ChainHistories;
+  readonly finder: ChainFinder;
+};
+
+/** What a leader may do with the backup. */
+export type Freshness =
+  /** Nothing shows that the cluster was set back. */
+  | 'current'
+  /** The backup has writes that the cluster lacks, and stays as it is until the operator decides. */
+  | 'stale'
+  /** The operator has kept the cluster's data. A new chain, which sorts after the other, records that. */
+  | 'overruled';
+
+type Loss = { readonly chain: string; readonly end: ChainPoint };
+
+/** Has the alarm STALE raised if the backup shows that the cluster was set back. DESIGN.md, "Continuous backup", has the rules. */
+export class StaleCheck {
+  /**
+   * The chains that this process has begun, or has seen end in its own log while they were the newest. What others have written
+   * to the bucket since then is from a copy that runs beside this cluster.
+   */
+  readonly witnessed = new Set<string>();
+  readonly #driver: Driver;
+  readonly #options: BackupOptions;
+  readonly #parts: StaleCheckParts;
+  readonly #comparison: ChainComparison;
+  #report: StaleReport | null = null;
+
+  constructor(driver: Driver, options: BackupOptions, parts: StaleCheckParts) {
+    this.#driver = driver;
+    this.#options = options;
+    this.#parts = parts;
+    this.#comparison = new ChainComparison(driver, options, parts.log);
+  }
+
+  /** Whether the alarm is raised, or this member's report is on its way. The bucket must not change meanwhile. */
+  get isHolding(): boolean {
+    return this.#report !== null || standingStaleReports(this.#driver.store).length > 0;
+  }
+
+  /** Whether a member that is no confirmed leader may upload to its chain. */
+  mayContinue({ id }: OwnChain): boolean {
+    return !this.isHolding && (this.witnessed.has(id.chain) || !this.#parts.alarm.isAvailable);
+  }
+
+  ticked(): void {
+    if (this.#report === null) return;
+    if (hasStaleReport(this.#driver.store, this.#report.id)) this.#report = null;
+    else this.#parts.alarm.report(this.#report);
+  }
+
+  /** Notes the chain that a member has found. */
+  found({ id: { chain }, end, isAhead }: OwnChain): void {
+    const { newest } = this.#parts.finder;
+    if (!isAhead && (newest === undefined || chain >= newest || hasOutlasted(end, newest)))
+      this.witnessed.add(chain);
+  }
+
+  /** For a leader that has applied an entry of its term. It makes no request if the chain that it has `found` is witnessed. */
+  async check(found: OwnChain | null, attempt: Attempt): Promise<Freshness> {
+    const { alarm, finder } = this.#parts;
+    const isSettled = !alarm.isAvailable || (found !== null && this.witnessed.has(found.id.chain));
+    const loss = isSettled ? null : await this.#findLoss(attempt);
+    attempt.progressed();
+    if (loss === null) {
+      if (found !== null) this.witnessed.add(found.id.chain);
+      return 'current';
+    }
+    finder.refuse(loss.chain, 'it has writes that this cluster lacks');
+    const id = `backup chain ${loss.chain}`;
+    if (!hasStaleReport(this.#driver.store, id))
+      this.#report = { id, memberId: 0n, description: this.#describe(loss) };
+    return this.isHolding ? 'stale' : 'overruled';
+  }
+
+  /** The newest chain with writes that the cluster lacks, unless the cluster has gone on in a chain of its own after that began. */
+  async #findLoss(attempt: Attempt): Promise<Loss | null> {
+    const { histories } = this.#parts;
+    const { clusterId } = this.#driver.options;
+    const listed = await listChains(this.#options.bucket, clusterId, attempt);
+    if (listed.length === 0 || listed.some((chain) => this.witnessed.has(chain))) return null;
+    await histories.refresh(attempt);
+    const chains = listed.filter((chain) => !histories.isOfOther(chain) && !histories.isUnrecorded(chain));
+    let loss: Loss | null = null;
+    for (const chain of chains.slice(-examinedMax).toReversed()) {
+      const comparison = await this.#comparison.compare({ clusterId, chain }, attempt);
+      if (comparison === null || comparison.kind === 'foreign') continue;
+      const { kind, end } = comparison;
+      if (kind !== 'lost-writes') return loss !== null && hasOutlasted(end, loss.chain) ? null : loss;
+      loss ??= { chain, end };
+    }
+    return loss;
+  }
+
+  #describe({ chain, end }: Loss): string {
+    const own = this.#parts.history.summary() ?? `revision ${this.#driver.store.revision}`;
+    return `the backup in ${this.#options.bucket.url} has acknowledged writes that this cluster lacks, as when its members have started on old copies of their data directories. The backup's chain ${chain} reaches revision ${end.revision} at ${formatDate(end.wallMs)}; the cluster has ${own}. To keep the backup's data, stop all members, and put the real directories back or restore the backup. To keep the cluster's data, run "quorate alarm disarm". Revisions and fencing tokens are then given out again`;
+  }
+}
+
+/** Whether a chain went on after a later one began. Then they ran side by side, and the later one is not its continuation. */
+function hasOutlasted(end: ChainPoint, later: string): boolean {
+  return end.wallMs > chainStartMs(later) + clockToleranceMs;
+}
