@@ -164,13 +164,7 @@ export class Replica {
     if (silenceMinMs !== undefined) driver.add(new LeaderSilence(driver, silenceMinMs));
     driver.add(snapshots);
     driver.add(this.#leadership);
-    const compaction = options.limits.compactsAtQuota === false ? null : new QuotaCompaction(driver);
-    if (compaction !== null) driver.add(compaction);
-    const largest = new LargestPrefixes(driver);
-    this.largestPrefixes = largest;
-    driver.add(largest);
-    driver.add(new Alarms(driver, compaction, largest));
-    driver.add(new CorruptionCheck(driver, new StateRepair(driver, snapshots, this.#leadership)));
+    this.largestPrefixes = addIntegrity(driver, new StateRepair(driver, snapshots, this.#leadership));
     driver.add(this.#membership);
     driver.add(date);
     driver.add(expiryDate);
@@ -328,6 +322,17 @@ export class Replica {
     this.#driver.start(this.#membership);
     this.#membership.updatePeers();
   }
+}
+
+/** Adds the features that look after the space and the content of the state machine. */
+function addIntegrity(driver: Driver, repair: StateRepair): LargestPrefixes {
+  const compaction = driver.options.limits.compactsAtQuota === false ? null : new QuotaCompaction(driver);
+  if (compaction !== null) driver.add(compaction);
+  const largest = new LargestPrefixes(driver);
+  driver.add(largest);
+  driver.add(new Alarms(driver, compaction, largest));
+  driver.add(new CorruptionCheck(driver, repair));
+  return largest;
 }
 
 async function closeParts({ log, store }: ReplicaOptions): Promise<void> {
