@@ -8,3 +8,8 @@ data-dir: /var/lib/quorate/n1
 # initial-cluster before its first start. URLs that other hosts can reach need certificates.
 listen-client-urls: [http://127.0.0.1:2379]
 listen-peer-urls: [http://127.0.0.1:2380]
+
+# A continuous backup. With wait-for-backup, a member without data bootstraps no cluster before the backup has answered.
+# backup-url: s3://BUCKET/PREFIX
+# backup-key-file: /etc/quorate/backup.key
+# wait-for-backup: true

@@ -72,7 +72,7 @@ test('the empty members wait for the one that is restored, and the backup goes o
   assert.equal(JSON.parse(await guide.succeeds(`quorate snapshot status ${url} --json`)).revision, revision);
 });
 
-test('doctor reports a backup that was not mounted at the first start, until the empty start is accepted', async () => {
+test('a backup that was not mounted at the first start stops the service, until the empty start is accepted', async () => {
   await using directory = await TemporaryDirectory.create();
   const [base, bucket] = [await freePortRange(2), join(directory.path, 'bucket')];
   const guide = new Guide('docs/operating/restore.md', directory.path);
@@ -91,10 +91,14 @@ test('doctor reports a backup that was not mounted at the first start, until the
     await using member = serve('');
     await member.prints(/ready to serve/);
     await guide.succeeds(`mkdir -p ${bucket} && cp -r ${bucket}.unmounted/* ${bucket}`);
-    await member.prints(/began empty/);
+    await member.prints(/alarm STALE: .* began empty/);
     const { code, stdout } = await guide.run('quorate doctor');
     assert.match(stdout, /^backup +default +FAILED .*began empty/m);
     assert.equal(code, 1);
+    assert.notEqual((await guide.run('quorate put color red')).code, 0);
+    await guide.succeeds('quorate alarm disarm');
+    await guide.succeeds('quorate put color red');
+    assert.doesNotMatch((await guide.run('quorate doctor')).stdout, /^backup .*began empty/m);
   }
   await using member = serve('--start-empty');
   await member.prints(/ready to serve/);

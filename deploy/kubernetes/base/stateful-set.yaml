@@ -82,6 +82,9 @@ spec:
               value: quorate-0=http://quorate-0.quorate:2380,quorate-1=http://quorate-1.quorate:2380,quorate-2=http://quorate-2.quorate:2380
             - name: QUORATE_INITIAL_CLUSTER_STATE
               value: auto
+            # With a backup, pods without data bootstrap no cluster before it has answered.
+            - name: QUORATE_WAIT_FOR_BACKUP
+              value: "true"
             # New members ask here to be added. Commands in the container use it as well.
             - name: QUORATE_ENDPOINTS
               value: http://quorate-0.quorate:2379,http://quorate-1.quorate:2379,http://quorate-2.quorate:2379

@@ -13,6 +13,7 @@ export {
   findOwn,
   findPlace,
   type Found,
+  hasRunBefore,
   type Joined,
   type Place,
 } from './membership/find-place.ts';

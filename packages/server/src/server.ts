@@ -135,7 +135,7 @@ async function start(
   const { waiting, onWaiting } = serveWaiting(configuration, { ...shared, ...memory, ports }, parts);
   const backups = { backup: backup?.options };
   const foundingGuard = await loadFoundingGuard({ ...shared, ...backups, configuration, founders });
-  const objectToFounding = async () => foundingGuard?.objection() ?? null;
+  const objectToFounding = foundingGuard?.objection.bind(foundingGuard);
   const host = { ...shared, ...network, ...memory, ...backups, onWaiting, objectToFounding };
   // These can refuse the start, so they come before the data is touched.
   const keys = { current: () => replica.store.auth.tokenKey };

@@ -108,6 +108,27 @@ test('a founding member without data joins the restored cluster that lists it', 
   assert.equal(await decide({}, { isToldNew }), 'found');
 });
 
+test('a member that is told to be new founds nothing beside a cluster that answers', async () => {
+  const told = { isToldNew: true };
+  const other = (description: Description): Description => ({ ...description, clusterId: 8n });
+  assert.equal(await decide({ b: other(running([b])), c: empty }, told), 'not-added');
+  assert.equal(await decide({ b: other({ ...empty, isIncomplete: true }), c: empty }, told), 'not-added');
+  assert.equal(await decide({ b: running([b]), c: empty }, told), 'not-added');
+  assert.equal(await decide({ b: other(running([successor, b])) }, told), 'already-started');
+  assert.equal(
+    await decide({ b: other({ ...running([successor, b]), started: [] }) }, told),
+    'clusters-differ',
+  );
+  const ask = async (url: string) => ({ url, problem: 'unknown certificate', isUnknown: true });
+  assert.equal(await decide({}, { ...told, ask }), 'not-added');
+
+  assert.equal(await decide({ b: other(running([b], [successor])) }, told), 'join');
+  assert.equal(await decide({ b: other(running([b, c], [successor])) }, told), 'wait');
+  // A founder that starts late takes its id, also beside a member with a wrong list.
+  const begun = { ...running([a, b, c]), started: [b.id] };
+  assert.equal(await decide({ b: begun, c: other(running([c])) }, told), 'found');
+});
+
 test('a founding member joins a restored cluster whose members have their configuration from a later snapshot', async () => {
   const restored = {
     ...running([a, b, c]),

@@ -67,8 +67,8 @@ export type Seeker = {
   /** Whether it cannot ask to be added, so that somebody else has added it, maybe with its name. Default false. */
   readonly isAddedByOthers?: boolean;
   /**
-   * Whether it was told that its cluster is new. It then joins only a restored cluster that it founds, and otherwise founds
-   * one whatever the others answer. If it has run before, they tell it when it connects (docs/decisions/0016). Default false.
+   * Whether it was told that its cluster is new. It then never asks to be added, and founds the cluster unless another one
+   * answers. If it has run before in its own, the others tell it when it connects (docs/decisions/0016). Default false.
    */
   readonly isToldNew?: boolean;
   /** The id that its latest admission has returned. */
@@ -90,8 +90,12 @@ export type Place =
       readonly urls: readonly string[];
       readonly silent: readonly Wording[];
     }
-  | { readonly kind: 'wait'; readonly reason: Wording }
-  | { readonly kind: 'clusters-differ' | 'other-history' | 'not-added'; readonly reason: Wording };
+  /** `isAdded`: it was told that its cluster is new, but a running one has added it. It must not found one from now on. */
+  | { readonly kind: 'wait'; readonly reason: Wording; readonly isAdded?: true }
+  | {
+      readonly kind: 'clusters-differ' | 'other-history' | 'not-added' | 'already-started';
+      readonly reason: Wording;
+    };
 
 /** The log index of the configuration with which a cluster is founded. */
 const foundingIndex = 1;
@@ -104,7 +108,54 @@ export async function findPlace(seeker: Seeker): Promise<Place> {
   const restored = joinRestored(seeker, asked, running);
   if (restored !== null) return restored;
   const loading = asked.find((each) => 'description' in each && isLoadingRestore(each.description));
-  return loading === undefined ? founding(seeker, asked) : wait(`${loading.url} is loading a restored state`);
+  if (loading !== undefined) return wait(`${loading.url} is loading a restored state`);
+  return placeOfNew(seeker, asked, running);
+}
+
+/** The others on its list may be new too, and a majority of that list. So it founds nothing beside a cluster that answers. */
+function placeOfNew(seeker: Seeker, asked: readonly Asked[], running: readonly Running[]): Place {
+  const { founder, name, peerUrl } = seeker;
+  const isOwn = ({ clusterId, settled }: Running): boolean =>
+    clusterId === founder?.clusterId &&
+    settled.configuration.addresses.some(({ id }) => id === founder.memberId);
+  const usual = founding(seeker, asked, running.filter(isOwn));
+  if (usual.hasBegun) return usual;
+  const list = setting('initial-cluster');
+  const notAdded = (url: string, or: Wording = ''): Place => ({
+    kind: 'not-added',
+    reason: advice`${url} belongs to a cluster that does not have ${peerUrl}${or}, so this member does not bootstrap a second one. To grow that cluster, ${{ kind: 'add-member', name, peerUrl }}, and start this member again. For a separate cluster, take that address out of ${list}`,
+  });
+  const others = running.filter((each) => !isOwn(each));
+  const [latest] = others;
+  if (latest === undefined) {
+    for (const each of asked) {
+      if ('problem' in each) {
+        if (each.isUnknown)
+          return notAdded(each.url, advice` (or ${setting('peer-cert-file')} is not for that URL)`);
+      } else if (each.description.isIncomplete && each.description.clusterId !== founder?.clusterId) {
+        // A member that has just joined will soon say more.
+        return each.description.history === undefined ? notAdded(each.url) : wait(unread(each.url));
+      }
+    }
+    return usual;
+  }
+  const place = placeAmong({ ...seeker, founder: null, isAddedByOthers: true }, asked, others);
+  if (place.kind === 'wait') return { ...place, isAdded: true };
+  if (place.kind !== 'apply') return place;
+  const { replaces } = place.admission;
+  if (replaces === null) return notAdded(latest.url);
+  if (others.some(({ started }) => started.includes(replaces)))
+    return { kind: 'already-started', reason: hasRunBefore(replaces) };
+  return {
+    kind: 'clusters-differ',
+    reason: advice`${latest.url} has begun a cluster with another ${list} or ${setting('initial-cluster-token')}, so this member does not bootstrap a second one: give all founding members the same, and start those that had another with empty data directories`,
+  };
+}
+
+/** Why a process without data cannot run as the member at its URL. */
+export function hasRunBefore(memberId: MemberId): Wording {
+  const id = formatMemberId(memberId);
+  return advice`the member at this URL (${id}) has run before, and its data is not in this data directory: ${{ kind: 'find-data-or-rejoin', id }}`;
 }
 
 function placeAmong(seeker: Seeker, asked: readonly Asked[], running: readonly Running[]): Place {
@@ -305,14 +356,18 @@ function found(seeker: Seeker, all: readonly Asked[], latestIndex: number): Plac
     const awaited = founder === null ? 'a running cluster' : 'the founding members';
     return wait(advice`waiting for ${awaited}: ${joinAdvice(list, '; ')}`);
   }
-  if (heardOf <= Math.max(foundingIndex, latestIndex)) return founding(seeker, all);
+  if (heardOf <= Math.max(foundingIndex, latestIndex)) return founding(seeker, all, runningOf(all));
   return wait(
     'a running member greets this one and has later data than the founding members, so no second cluster is bootstrapped: start them with their data, or recover the cluster from that member',
   );
 }
 
-function founding({ founder }: Seeker, asked: readonly Asked[]): Place {
-  const hasBegun = runningOf(asked).some(
+function founding(
+  { founder }: Seeker,
+  asked: readonly Asked[],
+  running: readonly Running[],
+): Place & { kind: 'found' } {
+  const hasBegun = running.some(
     ({ clusterId, started, history }) =>
       clusterId === founder?.clusterId && (started.length > 0 || history?.isCommitted === true),
   );

@@ -401,6 +401,14 @@ export const options = {
     reason:
       'Without it, members without data [refuse to start](../operating/restore.md#members-refuse-to-start-empty) beside their backup in `backup-url` or `backup-dir`. Give it for one start only: `quorate doctor` warns while it is set. It never deletes data.',
   }),
+  waitForBackup: derivedOption({
+    name: 'wait-for-backup',
+    type: trueOrFalse,
+    derivedDefault: '`false`',
+    summary: 'Bootstraps a cluster only after `backup-url` and `backup-dir` have answered.',
+    reason:
+      'Without it, members without data [start after 20 seconds](../operating/restore.md#if-the-backup-does-not-answer) if they cannot see whether their cluster has a backup. A member that has data, joins a cluster or has no backup never waits.',
+  }),
   clientSnapshotFormat: derivedOption({
     name: 'client-snapshot-format',
     type: choice(['quorate', 'etcd']),

@@ -40,6 +40,7 @@ export type ServerConfiguration = Required<
     | 'bcryptCost'
     | 'clientSnapshotFormat'
     | 'startEmpty'
+    | 'waitForBackup'
     | 'slowRequestThreshold'
     | 'auditLog'
     | 'autoCompactionMode'
@@ -81,6 +82,8 @@ export type ServerConfiguration = Required<
   readonly continuousBackup?: ContinuousBackup;
   /** Whether the member founds an empty cluster although that has a backup with data. Default false. */
   readonly startEmpty?: boolean;
+  /** Whether the member founds a cluster only after its backups have answered, however long that takes. Default false. */
+  readonly waitForBackup?: boolean;
   /** How passwords that are set at this member are hashed. Default: `scrypt`. */
   readonly passwordHash?: 'scrypt' | 'bcrypt';
   /** The cost of new bcrypt hashes. Default: 10. */
@@ -151,6 +154,7 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     backupDir: stated.backupDir ?? null,
     ...continuousBackupOf(stated),
     ...(stated.startEmpty === true && { startEmpty: true }),
+    ...(stated.waitForBackup === true && { waitForBackup: true }),
     ...(clientSnapshotFormat !== undefined && { clientSnapshotFormat }),
     ...(slowRequestThreshold !== undefined && { slowRequestThreshold }),
     auditLog: stated.auditLog ?? null,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempDisposable } from 'node:fs/promises';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -7,7 +7,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { historyRecordName, newChainName, objectName, recordName } from '@quorate/backup/internal';
 import { createSealer } from '@quorate/backup/internal/node';
 import { MemoryBucket } from '@quorate/backup/testing';
+import { MemoryEngine, Store } from '@quorate/kv';
 import type { Replica } from '@quorate/replica';
+import { staleAlarms } from '@quorate/replica/internal';
 import { ManualClock, silentLogger } from '@quorate/replica/testing';
 import { SnapshotEncoder } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
@@ -29,6 +31,11 @@ function configure(hosts: string, ...flags: string[]): ServerConfiguration {
 class Site {
   readonly clock = new ManualClock();
   readonly bucket = new MemoryBucket(this.clock);
+  readonly reasons: string[] = [];
+  readonly wait = {
+    signal: new AbortController().signal,
+    report: (reason: unknown) => void this.reasons.push(String(reason)),
+  };
 
   /** Adds a chain of a cluster whose members are those of `founders`. */
   async add(
@@ -47,7 +54,7 @@ class Site {
 
   guard(configuration: ServerConfiguration): FoundingGuard {
     const { clock, bucket } = this;
-    const host = { clock, fileSystem: new NodeFileSystem(), logger: silentLogger, signal: undefined };
+    const host = { clock, fileSystem: new NodeFileSystem(), logger: silentLogger };
     return new FoundingGuard({
       ...host,
       configuration,
@@ -57,7 +64,14 @@ class Site {
   }
 
   async objection(configuration: ServerConfiguration): Promise<string | undefined> {
-    return (await this.guard(configuration).objection())?.message;
+    return (await this.guard(configuration).objection(this.wait))?.message;
+  }
+
+  async finish<Result>(work: Promise<Result>): Promise<Result> {
+    let isOver = false;
+    const watched = work.finally(() => (isOver = true));
+    await this.until(() => isOver);
+    return watched;
   }
 
   async until(condition: () => boolean): Promise<void> {
@@ -70,7 +84,19 @@ class Site {
 
 function member({ clusterId, members }: ServerConfiguration, identity: object): Replica {
   const status = { clusterId, historyId: 0xbn, configuration: foundingConfiguration(members) };
-  return { status: () => status, directory: { identity } } as unknown as Replica;
+  const store = Store.open(new MemoryEngine());
+  return { status: () => status, directory: { identity }, store } as unknown as Replica;
+}
+
+/** The descriptions of the alarms that a guard raises in a new cluster, until it has found a backup. */
+async function alarmsOf(site: Site, guard: FoundingGuard, replica: Replica): Promise<readonly string[]> {
+  const raised: string[] = [];
+  staleAlarms.set(replica, { isAvailable: true, report: ({ description }) => void raised.push(description) });
+  Object.defineProperty(replica.store, 'times', { value: { hasDefaultRetention: true } });
+  await guard.watch(replica);
+  await site.until(() => guard.concerns().length > 0);
+  guard.stop();
+  return raised;
 }
 
 test('a backup of these founders refuses the start, and names both ways out', async () => {
@@ -82,7 +108,7 @@ test('a backup of these founders refuses the start, and names both ways out', as
     '--backup-key-file=/k',
   );
   await site.add(founders);
-  const error = await site.guard(founders).objection();
+  const error = await site.guard(founders).objection(site.wait);
   assert.equal(error?.code, 'backup-exists');
   assert.match(
     error.message,
@@ -134,6 +160,51 @@ test('a backup without a write does not count, and does not hide an earlier one'
   assert.match((await site.objection(configure('a'))) ?? '', /revision 7/);
 });
 
+test('a bucket that answers is waited for, however long the search takes', async () => {
+  const site = new Site();
+  await site.add(configure('a'));
+  site.bucket.delayMs = 14_000;
+  assert.match((await site.finish(site.objection(configure('a')))) ?? '', /has a backup/);
+  assert.match(site.reasons.join(), /^must see whether memory:\/\/bucket has a backup/);
+});
+
+for (const [flag, downMs, isFound] of [
+  ['--wait-for-backup=false', 15_000, true],
+  ['--wait-for-backup=false', 25_000, false],
+  ['--wait-for-backup', 120_000, true],
+] as const) {
+  test(`with ${flag}, a bucket that is down for ${downMs} ms is ${isFound ? 'searched' : 'given up'}`, async () => {
+    const site = new Site();
+    await site.add(configure('a'));
+    site.bucket.isDown = true;
+    site.clock.setTimer(downMs, () => (site.bucket.isDown = false));
+    const objection = await site.finish(site.objection(configure('a', flag)));
+    assert.equal(objection !== undefined, isFound);
+    assert.match(site.reasons[0] ?? '', /is down$/);
+  });
+}
+
+test('a backup that is found late raises the alarm, unless release 0.4.0 has bootstrapped the cluster', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
+  const site = new Site();
+  const founders = configure('a', `--data-dir=${folder.path}`);
+  await site.add(founders);
+  site.bucket.isDown = true;
+  const first = site.guard(founders);
+  await site.finish(first.objection(site.wait));
+  await first.watch(member(founders, { unpublished: true }));
+  first.stop();
+  site.bucket.isDown = false;
+  const [description] = await alarmsOf(site, site.guard(founders), member(founders, {}));
+  assert.match(
+    description ?? '',
+    /revision 7 or later; the cluster has history b at revision 1\..*alarm disarm/,
+  );
+
+  await writeFile(join(folder.path, 'backup-founding'), '{"foundedMs":5,"watchesBucket":true}\n');
+  assert.deepEqual(await alarmsOf(site, site.guard(founders), member(founders, {})), []);
+});
+
 test('a bucket that hangs lets the member start, and what it has is reported later, until that is accepted', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
   const site = new Site();
@@ -142,7 +213,7 @@ test('a bucket that hangs lets the member start, and what it has is reported lat
   const chain = await site.add(founders);
   site.bucket.delayMs = 3_600_000;
   const first = site.guard(founders);
-  assert.equal(await site.clock.finish(first.objection()), null);
+  assert.equal(await site.finish(first.objection(site.wait)), null);
   await first.watch(member(founders, { unpublished: true }));
   first.stop();
 

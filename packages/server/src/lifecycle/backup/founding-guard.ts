@@ -1,12 +1,14 @@
 import { foundersRecordName } from '@quorate/backup/internal';
+import { hasStaleReport, standingStaleReports } from '@quorate/kv/internal';
 import type { diagnostics } from '@quorate/protocol';
 import { advice, flags, logged, setting } from '@quorate/protocol/internal';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import type { BackupOptions, Clock, Logger, Replica, Timer } from '@quorate/replica';
-import { sourcesOf } from '@quorate/replica/internal';
+import { sourcesOf, staleAlarms } from '@quorate/replica/internal';
 import type { FileSystem } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ServerError } from '../../server-error.ts';
+import type { FoundingWait } from '../joining/found-or-join.ts';
 import {
   type FoundingNote,
   readFoundingNote,
@@ -17,6 +19,7 @@ import type { OwnBackup, Search } from './own-backup.ts';
 import { describeBackup, restoreStep } from './restore-advice.ts';
 import { searchBucket } from './search-bucket.ts';
 import { searchFolder } from './search-folder.ts';
+import { searchPatiently } from './search-patiently.ts';
 
 export type FoundingGuardOptions = {
   readonly configuration: ServerConfiguration;
@@ -26,14 +29,10 @@ export type FoundingGuardOptions = {
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Cancels the start. */
-  readonly signal: AbortSignal | undefined;
 };
 
-type Member = Pick<Replica, 'status' | 'directory'>;
+type Member = Pick<Replica, 'status' | 'directory' | 'store'>;
 
-/** A first start waits at most this long for its backups. */
-const searchMaxMs = 3_000;
 /** Later searches pause for a tenth of the member's uptime, within these limits. `troubled`: the last has failed, or found a backup. */
 const pauseMs = { min: 2_000, troubled: 30_000, max: 3_600_000 };
 const startEmpty = flags({ 'start-empty': true });
@@ -41,7 +40,7 @@ const startEmpty = flags({ 'start-empty': true });
 /**
  * Keeps an empty cluster from starting beside its own backup, where it would give out revisions and fencing tokens again.
  * A backup can be out of reach at that moment, and a folder that is not mounted looks empty. So a founding member goes on
- * searching while it runs, and `quorate doctor` reports what it finds.
+ * searching while it runs, and raises the alarm STALE for what it finds.
  */
 export class FoundingGuard {
   readonly #options: FoundingGuardOptions;
@@ -50,16 +49,20 @@ export class FoundingGuard {
   #startedMs = 0;
   /** Whether this start has asked the bucket, and got no objection. Otherwise another founder has decided, and watches it. */
   #hasPassedBucket = false;
+  /** Whether this member has decided to found the cluster. Otherwise the others may have been told to start empty. */
+  #hasDecided = false;
   #areFoundersRecorded = false;
   #note: FoundingNote | null = null;
   #found: OwnBackup | null = null;
+  #member: Member | null = null;
+  #hasRaisedAlarm = false;
 
   constructor(options: FoundingGuardOptions) {
     this.#options = options;
   }
 
-  /** The error that refuses to found the cluster, or null. Resolves within three seconds. */
-  async objection(): Promise<ServerError | null> {
+  /** The error that refuses to found the cluster, or null. `searchPatiently` says how long that takes. */
+  async objection(wait: FoundingWait): Promise<ServerError | null> {
     const { configuration, backup, fileSystem, logger } = this.#options;
     const { backupDir } = configuration;
     if (configuration.startEmpty === true) {
@@ -73,15 +76,20 @@ export class FoundingGuard {
     }
     const founders = await this.#options.founders();
     const [inBucket, inFolder] = await Promise.all([
-      backup && this.#inTime(backup.bucket.url, async (signal) => searchBucket(backup, { founders, signal })),
+      backup &&
+        this.#searchFirst(backup.bucket.url, wait, async (progress) =>
+          searchBucket(backup, { founders, ...progress }),
+        ),
       backupDir === null
         ? null
-        : this.#inTime(backupDir, async (signal) =>
-            searchFolder(fileSystem, backupDir, { founders, signal }),
+        : this.#searchFirst(backupDir, wait, async (progress) =>
+            searchFolder(fileSystem, backupDir, { founders, ...progress }),
           ),
     ]);
-    this.#hasPassedBucket = inBucket === null;
+    if (wait.signal.aborted) return null;
     const found = inBucket ?? inFolder;
+    this.#hasPassedBucket = inBucket === null;
+    this.#hasDecided = found === null;
     if (found === null) return null;
     return new ServerError(
       'backup-exists',
@@ -92,6 +100,7 @@ export class FoundingGuard {
   /** Call it when the member is open. It touches only the data directory, and searches in the background until `stop`. */
   async watch(member: Member): Promise<void> {
     const { configuration, clock, logger } = this.#options;
+    this.#member = member;
     try {
       this.#note = await this.#noteFor(member);
     } catch (error) {
@@ -106,7 +115,7 @@ export class FoundingGuard {
 
   concerns(): readonly diagnostics.Concern[] {
     const found = this.#found;
-    if (found === null) return [];
+    if (found === null || this.#member === null || isAccepted(this.#member)) return [];
     return [
       { check: 'backup', isFailure: true, text: beganEmpty(found), advice: String(this.#remedy(found)) },
     ];
@@ -126,10 +135,14 @@ export class FoundingGuard {
       await removeFoundingNote(dataDir);
       return null;
     }
-    const note = this.#hasPassedBucket ? null : await readFoundingNote(dataDir);
+    const note = this.#hasPassedBucket || this.#hasDecided ? null : await readFoundingNote(dataDir);
     const hasWork = this.#hasPassedBucket || backupDir !== null;
     if (note !== null || identity.unpublished !== true || !hasWork) return note;
-    const made = { foundedMs: Math.floor(clock.wallMs()), watchesBucket: this.#hasPassedBucket };
+    const made = {
+      foundedMs: Math.floor(clock.wallMs()),
+      watchesBucket: this.#hasPassedBucket,
+      raisesAlarm: this.#hasDecided,
+    };
     await writeFoundingNote(dataDir, made);
     return made;
   }
@@ -170,7 +183,13 @@ export class FoundingGuard {
   async #searchAgain(member: Member): Promise<void> {
     const { configuration, backup, fileSystem, logger } = this.#options;
     if (this.#note === null) return;
-    const { foundedMs, watchesBucket } = this.#note;
+    if (isAccepted(member)) {
+      await removeFoundingNote(configuration.dataDir);
+      this.#note = null;
+      this.#found = null;
+      return;
+    }
+    const { foundedMs, watchesBucket, raisesAlarm } = this.#note;
     const { clusterId, historyId, configuration: inForce } = member.status();
     const search: Search = {
       founders: { clusterId, members: inForce.addresses },
@@ -181,41 +200,63 @@ export class FoundingGuard {
     if (configuration.backupDir !== null)
       found ??= await searchFolder(fileSystem, configuration.backupDir, search);
     search.signal.throwIfAborted();
-    if (found !== null && this.#found === null)
+    // Only a cluster that was raised before its first write has this mark. Its own backups with writes all have its history id.
+    const isProven = historyId !== undefined && member.store.times.hasDefaultRetention;
+    if (found !== null && raisesAlarm && isProven) this.#raiseAlarm(member, historyId, found);
+    else if (found !== null && this.#found === null)
       logger.error(...logged({}, advice`${beganEmpty(found)}. ${this.#remedy(found)}`));
     this.#found = found;
   }
 
-  #remedy({ source }: OwnBackup) {
-    return advice`To get that data back, restore it from ${source}: see docs/operating/restore.md. To keep this cluster, restart this member once with ${startEmpty}, or delete that backup.`;
+  #raiseAlarm(member: Member, historyId: bigint, found: OwnBackup): void {
+    const own = `history ${historyId.toString(16)} at revision ${member.store.revision}`;
+    const description = `it began empty beside the backup of an earlier history, whose data it lacks: ${describeBackup(found)}; the cluster has ${own}. To keep the earlier data, stop all members, and bring back their data directories or restore that backup: see docs/operating/restore.md. To keep this cluster's data, run "quorate alarm disarm"`;
+    staleAlarms.get(member)?.report({ id: reportIdOf(historyId), memberId: 0n, description });
+    this.#hasRaisedAlarm = true;
   }
 
-  /** Null also if the search fails, or takes too long. */
-  async #inTime(
-    place: string,
-    search: (signal: AbortSignal) => Promise<OwnBackup | null>,
+  #remedy({ source }: OwnBackup) {
+    const keep = this.#hasRaisedAlarm
+      ? 'run "quorate alarm disarm"'
+      : advice`restart this member once with ${startEmpty}, or delete that backup`;
+    return advice`To get that data back, restore it from ${source}: see docs/operating/restore.md. To keep this cluster, ${keep}.`;
+  }
+
+  /** Null also if the search is given up. */
+  async #searchFirst(
+    source: string,
+    wait: FoundingWait,
+    search: Parameters<typeof searchPatiently>[0],
   ): Promise<OwnBackup | null> {
-    const { clock, logger, signal } = this.#options;
-    const ended = new AbortController();
-    const { promise, resolve, reject } = Promise.withResolvers<OwnBackup | null>();
-    const timer = clock.setTimer(searchMaxMs, () =>
-      reject(new Error(`no answer in ${searchMaxMs / 1000} s`)),
-    );
-    signal?.addEventListener('abort', () => resolve(null), { signal: ended.signal });
-    search(ended.signal).then(resolve, reject);
+    const { configuration, clock, logger } = this.#options;
+    const waitsForAnswer = configuration.waitForBackup === true;
     try {
-      return await promise;
+      return await searchPatiently(search, { ...wait, source, waitsForAnswer, clock });
     } catch (error) {
       logger.warn(
-        {},
-        `could not see whether ${place} has a backup of this cluster, and looks again after the start: ${messageOf(error)}`,
+        ...logged(
+          {},
+          advice`could not see whether ${source} has a backup of this cluster, and looks again after the start (${setting('wait-for-backup')} would wait instead): ${messageOf(error)}`,
+        ),
       );
       return null;
-    } finally {
-      timer.cancel();
-      ended.abort();
     }
   }
+}
+
+/** All members and all backups share one report, so the operator decides once. */
+function reportIdOf(historyId: bigint): string {
+  return `empty start of history ${historyId.toString(16)}`;
+}
+
+/** Whether the operator has cleared the alarm, and so keeps this cluster's data. */
+function isAccepted(member: Member): boolean {
+  const { historyId } = member.status();
+  if (historyId === undefined) return false;
+  const id = reportIdOf(historyId);
+  return (
+    hasStaleReport(member.store, id) && !standingStaleReports(member.store).some((each) => each.id === id)
+  );
 }
 
 function beganEmpty(found: OwnBackup): string {

@@ -1,15 +1,24 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { codeOf } from '@quorate/protocol/internal/realms';
 
-/** When a member founded its cluster, and whether it watches the bucket besides its `backup-dir`. */
-export type FoundingNote = { readonly foundedMs: number; readonly watchesBucket: boolean };
+/** What a founding member must remember to recognize the backup of an earlier history. */
+export type FoundingNote = {
+  readonly foundedMs: number;
+  /** Whether it watches the bucket besides its `backup-dir`. */
+  readonly watchesBucket: boolean;
+  /** Whether such a backup stops the service. False from release 0.4.0, so that an upgrade stops no cluster. */
+  readonly raisesAlarm: boolean;
+};
 
-/** In the data directory. Earlier releases ignore it. */
+/** In the data directory. Release 0.4.0 reads only its first line, and earlier ones ignore it. */
 const fileName = 'backup-founding';
+const alarmLine = 'raises-alarm\n';
 
 export async function writeFoundingNote(dataDir: string, note: FoundingNote): Promise<void> {
   const path = `${dataDir}/${fileName}`;
-  await writeFile(`${path}.tmp`, `${JSON.stringify(note)}\n`, { flush: true, mode: 0o600 });
+  const { foundedMs, watchesBucket, raisesAlarm } = note;
+  const text = `${JSON.stringify({ foundedMs, watchesBucket })}\n${raisesAlarm ? alarmLine : ''}`;
+  await writeFile(`${path}.tmp`, text, { flush: true, mode: 0o600 });
   await rename(`${path}.tmp`, path);
 }
 
@@ -28,5 +37,9 @@ export async function readFoundingNote(dataDir: string): Promise<FoundingNote | 
   const [, foundedMs, watchesBucket] =
     /^\{"foundedMs":(\d+),"watchesBucket":(true|false)\}$/m.exec(text) ?? [];
   if (foundedMs === undefined) throw new RangeError(`${path} is damaged: delete it`);
-  return { foundedMs: Number(foundedMs), watchesBucket: watchesBucket === 'true' };
+  return {
+    foundedMs: Number(foundedMs),
+    watchesBucket: watchesBucket === 'true',
+    raisesAlarm: text.includes(alarmLine),
+  };
 }

@@ -10,6 +10,8 @@ export type Search = {
   /** Set if their cluster runs. Then only what began before it counts, and nothing with its history id. */
   readonly running?: { readonly foundedMs: number; readonly historyId: bigint | undefined };
   readonly signal: AbortSignal;
+  /** Called whenever the bucket or the folder has answered. */
+  readonly answered?: () => void;
 };
 
 /** A backup with writes that an empty cluster of these founders lacks. */

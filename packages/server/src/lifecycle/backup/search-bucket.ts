@@ -87,9 +87,11 @@ class BucketScan {
   ): Promise<Item[]> {
     const items: Item[] = [];
     for await (const { name } of this.#source.bucket.list(prefix, options, this.#search.signal)) {
+      this.#search.answered?.();
       const item = parse(name);
       if (item !== null && items.push(item) >= max) break;
     }
+    this.#search.answered?.();
     return items;
   }
 
@@ -143,6 +145,7 @@ class BucketScan {
     const decoder = new SnapshotFileDecoder(name);
     try {
       for await (const bytes of sealer.open(name, bucket.read(name, this.#search.signal))) {
+        this.#search.answered?.();
         decoder.push(bytes);
         if (decoder.header !== null) break;
       }

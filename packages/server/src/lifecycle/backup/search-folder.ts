@@ -19,6 +19,7 @@ export async function searchFolder(
     .toSorted((a, b) => (b.madeMs ?? 0) - (a.madeMs ?? 0));
   for (const { name } of files) {
     signal.throwIfAborted();
+    search.answered?.();
     const found = await examine(fileSystem, resolve(directory, name), search);
     if (found !== null) return found;
   }

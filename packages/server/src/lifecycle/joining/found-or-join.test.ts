@@ -334,3 +334,49 @@ describe('a member without data', () => {
     await assert.rejects(waiting, { code: 'start-cancelled' });
   });
 });
+
+describe('a member that is told to be new', async () => {
+  async function start(other: string, options: Partial<Parameters<typeof foundOrJoin>[0]>) {
+    const { url, listener } = await openPort();
+    const initialCluster = named(url, other);
+    const ids = { clusterId: 1n, memberId: toMemberId(9n), initialClusterState: 'new' } as const;
+    const result = foundOrJoin({
+      configuration: { ...ids, name: 'n1', initialCluster, initialAdvertisePeerUrls: [url] },
+      ...{ peerListener: listener, links: new PlainLinks(false), clock: new SystemClock() },
+      ...{ logger: new RecordingLogger(), signal: undefined },
+      limits: { retryMs: 1, gatherMs: 0, roundsMax: 5, answerTimeoutMs: 120_000 },
+      ...options,
+    });
+    return { url, result };
+  }
+  const others = clusterIdentity(
+    'token',
+    named(await running(2n, () => null), await running(2n, () => null)),
+  ).members;
+
+  test('notices a cluster while it waits for its backup, and ends that search', async () => {
+    let search: AbortSignal | undefined;
+    const reply = { configuration: foundingConfiguration(others), started: [] };
+    const { result } = await start(await running(2n, () => (search ? reply : null)), {
+      objectToFounding: async ({ signal }) => {
+        search = signal;
+        return Promise.withResolvers<null>().promise;
+      },
+    });
+    await assert.rejects(result, { code: 'not-added' });
+    assert.equal(search?.aborted, true);
+  });
+
+  test('founds nothing when the cluster that has added it falls silent', async () => {
+    const replies: Reply[] = [];
+    const { url, result } = await start(await running(2n, () => replies.pop() ?? null), {});
+    const added = { id: toMemberId(5n), name: '', peerUrls: [url] };
+    const configuration = {
+      ...foundingConfiguration(others),
+      learners: [added.id],
+      addresses: [...others, added],
+    };
+    replies.push({ configuration, started: [] });
+    await assert.rejects(result, { code: 'cluster-unreachable' });
+  });
+});

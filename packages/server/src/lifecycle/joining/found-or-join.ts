@@ -2,7 +2,14 @@ import { advice, adviceOf, joinAdvice, logged, setting, type Wording } from '@qu
 import { isError } from '@quorate/protocol/internal/realms';
 import { formatMemberId, type MemberId } from '@quorate/raft';
 import type { Clock, Logger } from '@quorate/replica';
-import { type Admission, findOwn, findPlace, type Joined, type Place } from '@quorate/replica/internal';
+import {
+  type Admission,
+  findOwn,
+  findPlace,
+  hasRunBefore,
+  type Joined,
+  type Place,
+} from '@quorate/replica/internal';
 import type { Identity } from '@quorate/storage';
 import { tokenHashOf } from '../../configuration/cluster-identity.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
@@ -25,6 +32,14 @@ export type JoiningHooks = {
   readonly onWaiting?: ((reason: string) => void) | undefined;
 };
 
+/** The wait of a founding member for an objection. */
+export type FoundingWait = {
+  /** Aborted when the member no longer needs the answer. */
+  readonly signal: AbortSignal;
+  /** Says why the answer takes long. */
+  readonly report: (reason: Wording) => void;
+};
+
 export type FoundOrJoinOptions = JoiningHooks & {
   readonly configuration: Pick<
     ServerConfiguration,
@@ -41,10 +56,10 @@ export type FoundOrJoinOptions = JoiningHooks & {
   readonly logger: Logger;
   readonly signal: AbortSignal | undefined;
   /**
-   * Asked at most once, before the member founds a cluster that no other member runs yet. Resolves within a time limit, with the
-   * error that refuses the start, or null. Default: nothing objects.
+   * Asked at most once, before the member founds a cluster that no other member runs yet. Resolves with the error that refuses
+   * the start, or null, and never rejects. The member goes on asking the others meanwhile. Default: nothing objects.
    */
-  readonly objectToFounding?: ((clusterId: bigint) => Promise<ServerError | null>) | undefined;
+  readonly objectToFounding?: ((wait: FoundingWait) => Promise<ServerError | null>) | undefined;
   readonly limits?: Partial<JoinLimits>;
 };
 
@@ -87,7 +102,7 @@ export async function foundOrJoin(options: FoundOrJoinOptions): Promise<Joined |
   const { clusterId } = configuration;
   using answers = new NewMemberAnswers({ clusterId, hasData: unusable !== undefined, links, clock });
   peerListener.serve((socket) => answers.accept(socket));
-  const search = new Search(options, answers);
+  using search = new Search(options, answers);
   for (;;) {
     const outcome = await search.round();
     if (outcome !== 'again') return outcome;
@@ -96,7 +111,7 @@ export async function foundOrJoin(options: FoundOrJoinOptions): Promise<Joined |
 }
 
 /** The rounds of one start, and what they remember. */
-class Search {
+class Search implements Disposable {
   readonly #options: FoundOrJoinOptions;
   readonly #answers: NewMemberAnswers;
   readonly #limits: JoinLimits;
@@ -104,12 +119,15 @@ class Search {
   readonly #startedMs: number;
   readonly #listed: readonly string[];
   readonly #mayFound: boolean;
-  /** Without a secret, the states `new` and `existing` are believed. Otherwise the member finds out which holds. */
-  readonly #told: 'new' | 'existing' | null;
+  /** Without a secret, a member believes the state `existing`, and `new` until it meets a cluster. Otherwise it finds out. */
+  #told: 'new' | 'existing' | null;
   #round = 0;
   #admittedAs: MemberId | null = null;
-  /** Undefined until it is asked for. */
+  readonly #ended = new AbortController();
+  #hasAskedForObjection = false;
+  /** Undefined until it is known. */
   #objection: ServerError | null | undefined;
+  #hasReported = false;
   #refusedInRound = Infinity;
 
   constructor(options: FoundOrJoinOptions, answers: NewMemberAnswers) {
@@ -118,7 +136,11 @@ class Search {
     this.#options = options;
     this.#answers = answers;
     this.#limits = { ...defaultLimits, ...options.limits };
-    this.#report = reporter(options);
+    const report = reporter(options);
+    this.#report = (reason) => {
+      this.#hasReported = true;
+      report(reason);
+    };
     this.#startedMs = clock.monotonicMs();
     // Without a peer URL, a member has nobody to talk to.
     const isAlone = state !== 'existing' && listenPeerUrls?.length === 0;
@@ -129,6 +151,10 @@ class Search {
       !unusable && state !== 'existing' && (isAlone || this.#listed.length < initialCluster.length);
     const told = isAlone ? 'new' : state;
     this.#told = unusable || showsSecret(configuration) || told === 'auto' ? null : told;
+  }
+
+  [Symbol.dispose](): void {
+    this.#ended.abort();
   }
 
   /** Founding members that are started together must not lose time. */
@@ -167,10 +193,12 @@ class Search {
       case 'apply':
         return this.#apply(place);
       case 'wait':
+        if (place.isAdded === true) this.#told = 'existing';
         return this.#wait(place.reason);
       case 'clusters-differ':
       case 'other-history':
       case 'not-added':
+      case 'already-started':
         throw new ServerError(place.kind, place.reason);
     }
   }
@@ -178,9 +206,11 @@ class Search {
   async #findPlace(peerUrl: string, others: readonly string[]): Promise<Place> {
     const { configuration, unusable } = this.#options;
     const { name, hasGivenToken = false, initialClusterToken = '' } = configuration;
+    // A list from DNS has this member under another name.
+    const isFounder = this.#told === null ? this.#mayFound : this.#told === 'new';
     return findPlace({
       ...{ name, peerUrl, others, admittedAs: this.#admittedAs, heardOf: this.#answers.heardOf },
-      founder: this.#mayFound ? configuration : null,
+      founder: isFounder ? configuration : null,
       former: unusable?.owner ?? null,
       tokenHash: hasGivenToken ? tokenHashOf(initialClusterToken) : undefined,
       isAddedByOthers: this.#told === 'existing',
@@ -198,6 +228,7 @@ class Search {
     const isToldNew = this.#told === 'new';
     if (hasBegun) this.#refusedInRound = Infinity;
     const objection = hasBegun ? null : await this.#objectionToFounding();
+    if (objection === undefined) return 'again';
     if (objection !== null) {
       if (!isUnanimous) return this.#wait('waiting for the other founding members, which may have data');
       if (isAlone && (isToldNew || hasListened)) throw objection;
@@ -207,7 +238,7 @@ class Search {
     }
     const mayGoOn = isToldNew ? isUnanimous || hasBegun || this.#hasWaited('gatherMs') : hasListened;
     if (!mayGoOn) return 'again';
-    if (!isToldNew || this.#hasWaited('gatherMs'))
+    if (!isToldNew || this.#hasReported || this.#hasWaited('gatherMs'))
       this.#options.logger.info({ resolved: 'joining' }, 'founding the cluster');
     return null;
   }
@@ -251,10 +282,20 @@ class Search {
     return 'again';
   }
 
-  async #objectionToFounding(): Promise<ServerError | null> {
-    const { objectToFounding, configuration } = this.#options;
-    if (this.#objection === undefined)
-      this.#objection = (await objectToFounding?.(configuration.clusterId)) ?? null;
+  /** Undefined if it takes longer than a round. What the others have answered is then too old to found a cluster on. */
+  async #objectionToFounding(): Promise<ServerError | null | undefined> {
+    const { objectToFounding, clock } = this.#options;
+    if (objectToFounding === undefined) return null;
+    if (this.#hasAskedForObjection) return this.#objection;
+    this.#hasAskedForObjection = true;
+    const round = Promise.withResolvers<void>();
+    const timer = clock.setTimer(this.#limits.retryMs, round.resolve);
+    void objectToFounding({ signal: this.#ended.signal, report: this.#report }).then((objection) => {
+      this.#objection = objection;
+      timer.cancel();
+      round.resolve();
+    });
+    await round.promise;
     return this.#objection;
   }
 
@@ -318,13 +359,7 @@ function isTaken(own: Asked, self: MemberId): boolean {
 }
 
 function mustBeAdded({ name, peerUrl, replaces }: Admission): ServerError {
-  if (replaces !== null) {
-    const id = formatMemberId(replaces);
-    return new ServerError(
-      'already-started',
-      advice`the member at this URL (${id}) has run before, and its data is not in this data directory: ${{ kind: 'find-data-or-rejoin', id }}`,
-    );
-  }
+  if (replaces !== null) return new ServerError('already-started', hasRunBefore(replaces));
   return new ServerError(
     'not-added',
     advice`the cluster runs without ${peerUrl}, or the certificate in ${setting('peer-cert-file')} is not for it: ${{ kind: 'add-member', name, peerUrl }} first, or correct ${setting('initial-advertise-peer-urls')}`,

@@ -23,6 +23,9 @@ type LoneStartOptions = Pick<
   readonly isEmbedded?: boolean | undefined;
 };
 
+/** For so long a member answers before it refuses its start. New members that are started with it ask within this time. */
+const warningMs = 2_000;
+
 /**
  * Rejects with `runs-alone` if a member that has run alone now has a list with others. They would found a second cluster,
  * and clients would take both for one. A member that is left over from its list may start. Writes nothing.
@@ -39,6 +42,7 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
   const [peerUrl = ''] = options.configuration.initialAdvertisePeerUrls;
   const isReachable = own.peerUrls.some((url) => sameUrl(url, peerUrl));
   if (isReachable && (await willJoin(others, identity, options))) return;
+  if (isReachable) await warnOthers(identity, options);
   const move = isReachable
     ? ''
     : advice`${{ kind: 'move-member', id: own.id.toString(16), peerUrls: [peerUrl] }}, `;
@@ -46,6 +50,13 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
     'runs-alone',
     advice`${dataDir} holds a cluster of ${name} alone, and ${setting(discovery === null ? 'initial-cluster' : 'discovery-srv')} now names others, which would be a second cluster. Nothing was changed. To begin without this data, move the directory away. To keep it, start with ${flags({ 'initial-cluster': `${name}=${peerUrl}` })}, ${move}and add each of the others with an empty directory: ${{ kind: 'add-member', ...next }}`,
   );
+}
+
+/** Tells the others on the list that this member has data, so that they refuse too, and bootstrap no empty cluster. */
+async function warnOthers({ clusterId }: Identity, options: LoneStartOptions): Promise<void> {
+  using answers = new NewMemberAnswers({ ...options, clusterId, hasData: true });
+  options.peerListener.serve((socket) => answers.accept(socket));
+  await pause(options.clock, warningMs, options.signal);
 }
 
 /** The member's entry in its log, if it has no others there and had none in its list. */
