@@ -39,6 +39,7 @@ import { recordStart } from './lifecycle/last-start.ts';
 import { type Ports, takePorts } from './lifecycle/ports.ts';
 import { prepareData } from './lifecycle/prepare-data.ts';
 import { RepairingServer } from './lifecycle/repairing-server.ts';
+import { resolveLinks } from './lifecycle/resolve-links.ts';
 import type { RunningServer } from './lifecycle/running-server.ts';
 import { toServerError } from './lifecycle/to-server-error.ts';
 import { MemberSecurity } from './network/member-security.ts';
@@ -92,12 +93,13 @@ export async function startServer(
     const loss = lossOf(failure);
     return loss?.kind === 'removed' && returnsAfterRemoval?.() !== true ? null : loss;
   };
-  // The program may change its working directory while the member runs.
+  // The working directory and the symbolic links may change while the member runs.
   const { dataDir } = configuration;
-  const anchored = isAbsolute(dataDir) ? configuration : { ...configuration, dataDir: resolve(dataDir) };
+  const givenDataDir = isAbsolute(dataDir) ? dataDir : resolve(dataDir);
+  const anchored = { ...configuration, dataDir: await resolveLinks(givenDataDir) };
   return RepairingServer.open(
     async (signal, loss) =>
-      start(anchored, options, signal, loss).catch((error: unknown) => {
+      start(anchored, { ...options, givenDataDir }, signal, loss).catch((error: unknown) => {
         throw toServerError(error);
       }),
     { ...options, lossOf: curable },
@@ -106,7 +108,7 @@ export async function startServer(
 
 async function start(
   configuration: ServerConfiguration,
-  options: StartOptions,
+  options: StartOptions & { readonly givenDataDir: string },
   signal: AbortSignal | undefined,
   loss: Loss | null,
 ): Promise<RunningServer> {
@@ -140,7 +142,7 @@ async function start(
   // These can refuse the start, so they come before the data is touched.
   const keys = { current: () => replica.store.auth.tokenKey };
   const tokens = await openTokens(configuration, keys, clock, logger);
-  if (configuration.auditLog !== null) await checkAuditFile(configuration.auditLog, configuration.dataDir);
+  if (configuration.auditLog !== null) await checkAuditFile(configuration.auditLog, options.givenDataDir);
   await prepareData(configuration, founders, host, loss);
   const replica: Replica = await openConfiguredMember(configuration, founders, host);
   parts.defer(async () => replica.close());

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rename, rm, symlink, unlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -129,6 +129,32 @@ test('joins deletes the directory of another cluster only if no leader has writt
   const dataDir = join(directory, 'founded-by-mistake');
   await (await open('b', { dataDir, members: { b: three.b, c: three.c } })).close();
   await (await open('b', { dataDir, members, joins: true })).ready;
+});
+
+test('new members beside a running one say how to grow, and join when they are added', async (context) => {
+  const { members, open } = await setUp(context);
+  const a = await open('a', { members: { a: members.a } });
+  await a.client.put('key', 'value', patient);
+  for (const name of ['b', 'c'] as const) {
+    const message = /To grow that cluster, let a running member call client\.addMember/;
+    await assert.rejects(open(name, { members }), { code: 'not-added', message });
+    await a.client.addMember([`http://${members[name]}`], patient);
+    const added = await open(name, { members });
+    assert.equal((await added.client.get('key', patient))?.text(), 'value');
+  }
+});
+
+test('goes on without a symbolic link above its directory, and stops without the directory', async (context) => {
+  const { directory, open } = await setUp(context);
+  const [real, link] = [join(directory, 'real'), join(directory, 'link')];
+  await mkdir(real);
+  await symlink(real, link, 'junction');
+  const member = await open('a', { dataDir: join(link, 'data') });
+  await member.ready;
+  await unlink(link);
+  await member.client.put('key', 'value', patient);
+  await rename(join(real, 'data'), join(real, 'moved'));
+  assert.match((await member.failed).message, /real.data was deleted, moved/);
 });
 
 test('a member that is alone keeps its address when it is opened without one', async (context) => {

@@ -1,0 +1,12 @@
+import { realpath } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+
+/**
+ * An absolute path without its symbolic links. The part that cannot be resolved stays as it is: it may not exist yet, and
+ * whoever opens the path reports any other cause.
+ */
+export async function resolveLinks(path: string): Promise<string> {
+  const parent = dirname(path);
+  if (parent === path) return path;
+  return realpath(path).catch(async () => join(await resolveLinks(parent), basename(path)));
+}
