@@ -115,10 +115,10 @@ test('a member that is told to be new founds nothing beside a cluster that answe
   assert.equal(await decide({ b: other({ ...empty, isIncomplete: true }), c: empty }, told), 'not-added');
   assert.equal(await decide({ b: running([b]), c: empty }, told), 'not-added');
   assert.equal(await decide({ b: other(running([successor, b])) }, told), 'already-started');
-  assert.equal(
-    await decide({ b: other({ ...running([successor, b]), started: [] }) }, told),
-    'clusters-differ',
-  );
+  const waiting = other({ ...running([successor, b]), started: [] });
+  assert.equal(await decide({ b: waiting }, told), 'found', 'a founder with a wrong token holds nobody up');
+  const history = { id: 5n, index: 3, isCommitted: true, durableCommit: 3 };
+  assert.equal(await decide({ b: { ...waiting, history } }, told), 'clusters-differ');
   const ask = async (url: string) => ({ url, problem: 'unknown certificate', isUnknown: true });
   assert.equal(await decide({}, { ...told, ask }), 'not-added');
 

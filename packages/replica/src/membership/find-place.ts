@@ -125,14 +125,20 @@ function placeOfNew(seeker: Seeker, asked: readonly Asked[], running: readonly R
     kind: 'not-added',
     reason: advice`${url} belongs to a cluster that does not have ${peerUrl}${or}, so this member does not bootstrap a second one. To grow that cluster, ${{ kind: 'add-member', name, peerUrl }}, and start this member again. For a separate cluster, take that address out of ${list}`,
   });
-  const others = running.filter((each) => !isOwn(each));
+  // A founder with a wrong list or token waits for this member. It has no cluster yet, and must not hold up those that agree.
+  const isWaiting = (each: Running): boolean =>
+    each.started.length === 0 &&
+    each.history?.isCommitted !== true &&
+    each.restoredFrom === undefined &&
+    findOwn(each, peerUrl)?.isVoter === true;
+  const others = running.filter((each) => !isOwn(each) && !isWaiting(each));
   const [latest] = others;
   if (latest === undefined) {
     for (const each of asked) {
       if ('problem' in each) {
         if (each.isUnknown)
           return notAdded(each.url, advice` (or ${setting('peer-cert-file')} is not for that URL)`);
-      } else if (each.description.isIncomplete && each.description.clusterId !== founder?.clusterId) {
+      } else if (each.description.settled === null && each.description.isIncomplete && each.description.clusterId !== founder?.clusterId) {
         // A member that has just joined will soon say more.
         return each.description.history === undefined ? notAdded(each.url) : wait(unread(each.url));
       }
