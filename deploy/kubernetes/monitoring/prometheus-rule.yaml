@@ -58,6 +58,17 @@ spec:
             summary: "{{ $labels.instance }} of {{ $labels.job }} does not reach the leader."
             description: Other members know a leader. Clients of this one get errors.
             action: Read its log. Check the network between the peer ports, and the certificates of the members.
+        - alert: QuoratePeerUnreachable
+          # QuorateMemberDown reports a voter that does not run.
+          expr: |
+            max by (job, Remote) (etcd_network_active_peers{job=~".*quorate.*"} == bool 0) == 1
+              unless on (job) quorate:voters:expected > quorate:voters:running
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: Not all members of {{ $labels.job }} reach the member {{ $labels.Remote }}.
+            description: It is a learner that does not run, or it is cut off, or it refuses the connection.
+            action: Run "quorate doctor", which names the cause.
         - alert: QuorateManyLeaderChanges
           expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~".*quorate.*"}[15m])) > 4
           for: 5m
@@ -114,13 +125,16 @@ spec:
             description: At least {{ $value }} writes have been waiting all the time.
             action: Clients write faster than the cluster can. Look for a slow disk, or write less.
         - alert: QuorateMemberLags
-          # More than a minute of writes: members are not asked at the same moment.
+          # More than a minute of writes: members are not asked at the same moment. Or the member's own backlog is long.
           expr: |
             max by (job) (etcd_server_proposals_committed_total{job=~".*quorate.*"})
               - on (job) group_right ()
             etcd_server_proposals_applied_total{job=~".*quorate.*"}
               > on (job) group_left ()
             60 * clamp_min(max by (job) (rate(etcd_server_proposals_committed_total{job=~".*quorate.*"}[5m])), 10)
+              or
+            etcd_server_proposals_committed_total{job=~".*quorate.*"}
+              - etcd_server_proposals_applied_total{job=~".*quorate.*"} >= 5000
           for: 5m
           labels: { severity: warning }
           annotations:
@@ -174,16 +188,38 @@ spec:
           labels: { severity: critical }
           annotations:
             summary: "{{ $labels.job }} has raised the alarm {{ $labels.alarm }}."
-            description: After NOSPACE, writes that take space are refused. After CORRUPT, members differ.
-            action: See docs/operating/space.md, and "A member is damaged" in docs/operating/troubleshooting.md.
+            description: After NOSPACE, writes that take space are refused. After CORRUPT, members differ. After STALE, no member serves until you decide which data to keep.
+            action: Run "quorate doctor". See docs/operating/space.md, or "A member is damaged" or "The alarm STALE" in docs/operating/troubleshooting.md.
         - alert: QuorateMemberIsolated
-          expr: quorate_isolated{job=~".*quorate.*"} == 1
+          expr: |
+            quorate_isolated{job=~".*quorate.*"} == 1
+              unless on (job, instance) quorate_alarms{job=~".*quorate.*", alarm="STALE"}
           for: 5m
           labels: { severity: critical }
           annotations:
             summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because its data is wrong."
             description: A member repairs itself within minutes if a majority has the right data.
             action: See "A member is damaged" in docs/operating/troubleshooting.md, and check its disk.
+        - alert: QuorateSplit
+          expr: |
+            count by (job) (count by (job, cluster_id) (quorate_cluster_info{job=~".*quorate.*"})) > 1
+              or count by (job) (count by (job, history_id) (quorate_cluster_info{job=~".*quorate.*", history_id!=""})) > 1
+              or sum by (job) (etcd_server_is_leader{job=~".*quorate.*"}) > 1
+          for: 2m
+          labels: { severity: critical }
+          annotations:
+            summary: The members of {{ $labels.job }} are not one cluster.
+            description: They have different cluster ids, histories or leaders. Each side may accept writes of its own.
+            action: Delete no data directory. Run "quorate doctor" with the endpoints of all members. See "Two histories" in docs/operating/troubleshooting.md.
+        - alert: QuorateCheckFails
+          # QuorateAlarm and QuorateMemberIsolated report these two checks.
+          expr: quorate_check_failing{job=~".*quorate.*", check!~"alarms|data"} == 1
+          for: 3m
+          labels: { severity: critical }
+          annotations:
+            summary: The check "{{ $labels.check }}" fails at {{ $labels.instance }} of {{ $labels.job }}.
+            description: The member has found something for which "quorate doctor" fails.
+            action: Run "quorate doctor", which names the cause and the fix.
         - alert: QuorateCertificateExpires
           expr: quorate_certificate_expiry_seconds{job=~".*quorate.*"} - time() < 10 * 86400
           labels: { severity: warning }
