@@ -29,7 +29,7 @@ export function connectWithHistory(
 ): PeerTransport {
   const talking: TalkingEvents = {
     ...events,
-    history: { claim: () => own.claim, summary: () => own.summary(), met },
+    history: { claim: () => own.presentClaim(), summary: () => own.summary(), met },
     asked: async (from, { history, ...request }: StampedRequest) => {
       if (history !== undefined && areOfOtherHistories(own.claim, history)) {
         throw new ReplicaError('other-history', own.summary() ?? 'data that it has not read yet');

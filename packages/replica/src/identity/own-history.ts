@@ -62,6 +62,16 @@ export class OwnHistory {
     return this.#claim;
   }
 
+  /** The claim without the delay of a tick. A peer judges by a greeting's revision which writes it lacks, and may get no second one. */
+  presentClaim(): HistoryClaim {
+    const core = this.#core;
+    if (core !== null) {
+      this.lineage.ticked(core);
+      this.#update(core.commit, core.state.persistence.durableIndex);
+    }
+    return this.#claim;
+  }
+
   /** Call it before the first step of the core. Throws `other-history` if the parts of the data directory are of two histories. */
   restored(core: RaftCore): void {
     const { store, clusterId, data } = this.#parts;
