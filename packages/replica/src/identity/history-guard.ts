@@ -1,3 +1,4 @@
+import type { StaleReport } from '@quorate/protocol';
 import { logged, type Wording } from '@quorate/protocol/internal';
 import {
   type Input,
@@ -11,7 +12,6 @@ import {
 } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
-import type { StaleAlarm } from '../integrity/stale-alarm.ts';
 import { PeerCallError } from '../peers/peer-call.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { explainHistories } from './explain-histories.ts';
@@ -28,6 +28,9 @@ import type { OwnHistory } from './own-history.ts';
 /** For so many election timeouts, a member that has met another history waits for its first leader. */
 const leaderlessTimeouts = 5;
 
+/** The part of `StaleAlarm` that the guard needs. */
+type Alarm = { report(report: StaleReport): void };
+
 /** A peer of another history. The summary of its data is null while this member asks for that. */
 type Foreigner = { readonly claim: HistoryClaim; readonly summary: string | null };
 
@@ -38,13 +41,13 @@ type Foreigner = { readonly claim: HistoryClaim; readonly summary: string | null
 export class HistoryGuard implements Feature {
   readonly #driver: Driver;
   readonly #own: OwnHistory;
-  readonly #alarm: StaleAlarm;
+  readonly #alarm: Alarm;
   readonly #foreign = new Map<MemberId, Foreigner>();
   #foreignSinceMs: MonotonicMs = 0;
   #hasHadLeader = false;
   #isRecorded: boolean;
 
-  constructor(driver: Driver, own: OwnHistory, alarm: StaleAlarm) {
+  constructor(driver: Driver, own: OwnHistory, alarm: Alarm) {
     this.#alarm = alarm;
     this.#driver = driver;
     this.#own = own;
