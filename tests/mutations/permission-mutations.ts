@@ -148,8 +148,8 @@ export const permissionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/metadata-tables.ts`,
-        find: 'this.sessions, this.auth,',
-        replace: 'this.sessions,',
+        find: '      this.auth,\n',
+        replace: '',
       },
     ],
     detectors: [simulateOnly('users', 100, '--operations', '60')],

@@ -152,7 +152,7 @@ export class Replica {
     this.leases = new LeaseService(driver, expiryDate);
     this.sessions = new SessionService(driver);
     this.fastWrites = new FastWrites(driver, durabilityLog);
-    this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0);
+    this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0, staleAlarm);
     this.#history = history;
     this.#historyGuard = new HistoryGuard(driver, history, staleAlarm);
     driver.add(this.#historyGuard);

@@ -13,5 +13,5 @@ export function explainHistories(
     ? 'members have run on old copies of their data directories'
     : 'a cluster is bootstrapped or restored a second time';
   const sides = [own, ...others].map(({ holder, summary }) => `${holder} has ${summary}`).join('; ');
-  return advice`this member and its peers have two different histories under one cluster id, as when ${cause}, for example while the volumes are not mounted: ${sides}. No data was changed. To keep this member's data, stop all members, and start each with its directory of this history; if only this one is left, ${{ kind: 'recover' }}, and let the others join with empty directories. To keep the other data, put back this member's directory of that history, or move this one away and join again with an empty one`;
+  return advice`this member and its peers have two different histories under one cluster id, as when ${cause}, for example while the volumes are not mounted: ${sides}. No data was changed. To keep this member's data, stop all members, and start each with its directory of this history; if only this one is left, ${{ kind: 'recover' }}, and let the others join with empty directories. To keep the other data, put back this member's directory of that history, or move this one away and join again with an empty one. docs/operating/troubleshooting.md#two-histories has all steps`;
 }

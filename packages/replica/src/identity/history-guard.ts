@@ -62,7 +62,11 @@ export class HistoryGuard implements Feature {
     this.#note(peer, { claim, summary });
     if (!isNews) return;
     const name = this.#driver.nameOf(peer);
-    const message = `${name} has the data of another history, and takes no part in this cluster: it has ${summary}; this member has ${this.#own.summary() ?? 'not read its log yet'}. The log of ${name} says how to keep either`;
+    const branch =
+      claim.id === this.#own.claim.id
+        ? ', which has branched off this one on old copies of the data directories'
+        : '';
+    const message = `${name} has the data of another history${branch}, and takes no part in this cluster: it has ${summary}; this member has ${this.#own.summary() ?? 'not read its log yet'}. See docs/operating/troubleshooting.md#two-histories`;
     this.#driver.logger.error(...logged({ standing: standingOf(peer) }, message));
   }
 
@@ -152,7 +156,7 @@ export class HistoryGuard implements Feature {
       const name = this.#driver.nameOf(memberId);
       const termId = claim.lineage?.starts.findLast(({ index }) => index <= claim.durableCommit)?.id ?? 0n;
       this.#alarm.report({
-        id: `member ${memberId.toString(16)} term ${termId.toString(16)} revision ${claim.revision}`,
+        id: `member ${memberId.toString(16)} term ${termId.toString(16)}`,
         memberId,
         description: `the member ${name} has acknowledged writes that this cluster lacks, as when members have run on old copies of their data directories. ${name} has ${summary}; the cluster has ${own}`,
       });

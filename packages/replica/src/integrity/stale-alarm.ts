@@ -1,12 +1,14 @@
 import { thisMember } from '@quorate/kv';
 import { hasStaleReport, standingStaleReports, versionOfKind } from '@quorate/kv/internal';
 import type { StaleReport } from '@quorate/protocol';
+import { staleMessage } from '@quorate/protocol/internal/findings';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
+import { defaultVersionPolicy } from '../options/version-policy.ts';
 import { ReplicaError } from '../replica-error.ts';
 
 /** For each Replica, how to raise its cluster's alarm STALE. This is no field of the replica, because that class is public. */
-export const staleAlarms = new WeakMap<object, Pick<StaleAlarm, 'isAvailable' | 'report'>>();
+export const staleAlarms = new WeakMap<object, Pick<StaleAlarm, 'report'>>();
 
 /** One for each member and some for backups are enough. The cluster stops for the first. */
 const waitingMax = 16;
@@ -27,22 +29,37 @@ export class StaleAlarm implements Feature {
     this.#driver = driver;
   }
 
-  /** Whether the cluster version has this alarm, as far as this member has applied the log. */
+  /** Whether the cluster version has this alarm, or will be raised for it unless another member is in the way. */
   get isAvailable(): boolean {
+    const { max, isHeld } = this.#driver.options.versionPolicy ?? defaultVersionPolicy;
+    return this.#hasVersion || (max >= versionOfKind.reportStale && !isHeld);
+  }
+
+  /** Whether a report waits for a higher cluster version. Old copies may be from before the raise. */
+  get awaitsRaise(): boolean {
+    return this.#waiting.size > 0 && !this.#hasVersion;
+  }
+
+  get #hasVersion(): boolean {
     return this.#driver.store.versions.formatVersion >= versionOfKind.reportStale;
   }
 
   /** Has the alarm raised as soon as the cluster can, unless it has had a report with this id. Call it as often as you like. */
   report(report: StaleReport): void {
-    if (this.#waiting.size < waitingMax && !hasStaleReport(this.#driver.store, report.id))
-      this.#waiting.set(report.id, report);
+    const { store, logger } = this.#driver;
+    const { id, description } = report;
+    if (this.#waiting.size >= waitingMax || this.#waiting.has(id) || hasStaleReport(store, id)) return;
+    this.#waiting.set(id, report);
+    if (this.#hasVersion) return;
+    const message = `the cluster will stop serving when its version is raised to ${versionOfKind.reportStale}, because ${description}`;
+    logger.error({ standing: `stale ${id}` }, message);
   }
 
   ticked(): void {
     const { store, core } = this.#driver;
     if (store.isInstalling) return;
     if (this.#logged.size > 0 || store.alarms().length > 0) this.#log();
-    if (this.#waiting.size === 0 || this.#attempt !== null || core.leader === null || !this.isAvailable)
+    if (this.#waiting.size === 0 || this.#attempt !== null || core.leader === null || !this.#hasVersion)
       return;
     this.#attempt = this.#propose().finally(() => {
       this.#attempt = null;
@@ -78,10 +95,7 @@ export class StaleAlarm implements Feature {
     for (const { id, description } of standing) {
       if (this.#logged.has(id)) continue;
       this.#logged.add(id);
-      logger.error(
-        { standing: `stale ${id}` },
-        `alarm STALE: the cluster serves nothing, because ${description}`,
-      );
+      logger.error({ standing: `stale ${id}` }, staleMessage(description));
     }
   }
 }

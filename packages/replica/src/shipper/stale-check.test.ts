@@ -186,6 +186,19 @@ test('below version 6 a copy goes on, and the chain that it left stops it neithe
   assert.deepEqual(await copy.restored(), [23, 6]);
 });
 
+test('a copy from before the raise to version 6 is raised at once, so that it can stop', async () => {
+  let max = 5;
+  const options = { members: 1, versionPolicy: () => ({ max }) };
+  await using real = await raised(options);
+  await using copy = await copyOf(real, options);
+  max = 6;
+  await runOn(real, async () => write(real, 20));
+  await start(copy, real);
+  const member = copy.member(1);
+  await copy.clock.advance(12_000);
+  assert.deepEqual([member.clusterVersion.current, member.isIsolated], [6, true]);
+});
+
 test('a cluster serves on while a clone writes into its chain and begins a later one', async () => {
   await using cluster = await raised();
   await using clone = await copyOf(cluster);

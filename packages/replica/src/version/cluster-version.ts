@@ -11,7 +11,7 @@ import { Pauses } from '../pauses.ts';
 import { PeerCallError } from '../peers/peer-call.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { askMemberVersions, type MemberVersion, pingAnswer } from './member-versions.ts';
-import { VersionRaiser } from './version-raiser.ts';
+import { type AwaitedRaise, VersionRaiser } from './version-raiser.ts';
 
 /**
  * The version of the cluster (DESIGN.md, "The cluster version"). It keeps commands of a higher version out of the log, has
@@ -34,10 +34,10 @@ export class ClusterVersion implements Feature {
   #marking: Promise<void> | null = null;
 
   /** `hasNilextWrites`: whether the durability log has writes, which only a cluster of version 2 or higher takes. */
-  constructor(driver: Driver, hasNilextWrites: boolean) {
+  constructor(driver: Driver, hasNilextWrites: boolean, alarm: AwaitedRaise) {
     this.#driver = driver;
     this.policy = driver.options.versionPolicy ?? defaultVersionPolicy;
-    this.#raiser = new VersionRaiser(driver, this.policy);
+    this.#raiser = new VersionRaiser(driver, this.policy, alarm);
     this.#pauses = new Pauses(driver.clock);
     this.#lowest = this.policy.max === 2 || hasNilextWrites ? 2 : 1;
   }

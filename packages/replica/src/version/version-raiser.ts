@@ -19,6 +19,9 @@ import { askMemberVersions, type MemberVersion } from './member-versions.ts';
  */
 export type RaiseReason = 'request' | 'new-cluster' | 'time';
 
+/** The alarm STALE. If it needs a raise, the leader does not wait for the delay, in which the cluster would serve stale data. */
+export type AwaitedRaise = { readonly awaitsRaise: boolean };
+
 /** The longest time between two looks of a leader whose release understands a higher version, in milliseconds. */
 const lookIntervalMaxMs = 10_000;
 
@@ -26,6 +29,7 @@ const lookIntervalMaxMs = 10_000;
 export class VersionRaiser {
   readonly #driver: Driver;
   readonly #policy: VersionPolicy;
+  readonly #alarm: AwaitedRaise;
   /** Since when this leader has seen nothing that stands against a raise. */
   #possibleSince: { readonly term: Term; readonly ms: MonotonicMs } | null = null;
   #nextLookMs: MonotonicMs;
@@ -34,7 +38,8 @@ export class VersionRaiser {
   /** Resolved by the next tick or applied batch, if somebody waits. */
   #progress: PromiseWithResolvers<void> | null = null;
 
-  constructor(driver: Driver, policy: VersionPolicy) {
+  constructor(driver: Driver, policy: VersionPolicy, alarm: AwaitedRaise) {
+    this.#alarm = alarm;
     this.#driver = driver;
     this.#policy = policy;
     this.#nextLookMs = driver.clock.monotonicMs() + this.#lookIntervalMs;
@@ -94,7 +99,7 @@ export class VersionRaiser {
       throw new ReplicaError('cannot-raise-version', `the cluster version stays: ${obstacles.join('; ')}`);
     }
     const version = Math.min(...members.map(({ announced }) => announced?.versionMax ?? 1));
-    if (reason === 'time' && !this.#hasWaited(term, version)) return;
+    if (reason === 'time' && !this.#alarm.awaitsRaise && !this.#hasWaited(term, version)) return;
     // A restored or migrated cluster is new too, but it has a history that its owner may count on.
     const isFounded = reason === 'new-cluster' && store.revision === 1 && version >= versionOfKind.markTimes;
     await this.#append(version, term, isFounded, call);

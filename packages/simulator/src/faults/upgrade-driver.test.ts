@@ -36,9 +36,9 @@ function release(atMs: number, target: number, to: Release): Fault {
 }
 
 test('some seeds start on each earlier release, and most on this one', () => {
-  const olds = Array.from({ length: 100 }, (_, seed) => drawPlan(seed, {}).versions?.old);
+  const olds = Array.from({ length: 200 }, (_, seed) => drawPlan(seed, {}).versions?.old);
   assert.deepEqual(new Set(olds), new Set([1, 2, 3, 4, 5, undefined]));
-  assert(olds.filter((old) => old === undefined).length > 70);
+  assert(olds.filter((old) => old === undefined).length > 140);
 });
 
 test('the clients of a new cluster write in sessions', async () => {

@@ -103,7 +103,12 @@ class BucketScan {
       const after = prefix + String(snapshot?.index ?? 0).padStart(16, '0');
       const segments = await this.list(prefix, parseObjectName, { after, max: segmentsMax });
       const { revision = emptyRevision } = segments.at(-1) ?? snapshot ?? {};
-      if (revision > emptyRevision) return revision;
+      if (revision <= emptyRevision) continue;
+      // A running cluster records that a chain is its own before it uploads a write, which may have happened during this search.
+      const stillCounts =
+        this.#search.running === undefined ||
+        (await this.#chainsOf(clusterId)).some((each) => each.chain === chain.chain);
+      if (stillCounts) return revision;
     }
     return emptyRevision;
   }

@@ -21,7 +21,7 @@ const sentIn = (batch: Uint8Array) =>
 
 test('a connection carries only the changes of the claim, and every message and call arrives with the whole', () => {
   const received = new ReceivedClaims();
-  const batch = encodeBatch(messages, { ...first, lineage: undefined });
+  const batch = encodeBatch(messages, null);
   assert.deepEqual(sentIn(batch), ['all', 'none', 'part', 'part', 'all', 'none']);
   assert.deepEqual(
     decodeBatch(batch, 1n, 2n, received).map(({ history }) => history),

@@ -5,13 +5,13 @@ import type { HistoryClaim } from '@quorate/replica/internal';
  * connection carries each only when it differs from the last one. Both sides begin without one.
  */
 
-/** The last claim that was sent on a connection. `nothing` if the receiver's release remembers none. */
-export type KnownClaim = HistoryClaim | undefined | 'nothing';
+/** The last claim that was sent on a connection, or null before the first. `nothing` if the receiver's release remembers none. */
+export type KnownClaim = HistoryClaim | null | 'nothing';
 
 /** What must be sent of a claim after `last`. */
 export function changeOf(
   claim: HistoryClaim | undefined,
-  last: HistoryClaim | undefined,
+  last: HistoryClaim | null | undefined,
 ): HistoryClaim | undefined {
   if (claim === last) return undefined;
   return claim !== undefined && claim.lineage === last?.lineage ? { ...claim, lineage: undefined } : claim;

@@ -83,7 +83,7 @@ export class OutboundConnection {
 
   writeBatch(messages: readonly StampedMessage[], encoder: BatchEncoder): void {
     const { header, payload } = encoder.encode(messages, this.#known);
-    if (this.#known !== 'nothing') this.#known = messages.at(-1)?.history;
+    if (this.#known !== 'nothing') this.#known = messages.at(-1)?.history ?? null;
     this.#socket.writeFrame(header, payload);
   }
 
@@ -91,7 +91,7 @@ export class OutboundConnection {
   writeCall(id: number, request: StampedRequest): boolean {
     const payload = encodeCall(id, request, this.#known);
     if (payload.length > this.#options.limits.callMaxBytes) return false;
-    if (this.#known !== 'nothing') this.#known = request.history;
+    if (this.#known !== 'nothing') this.#known = request.history ?? null;
     this.#socket.write('call', payload);
     return true;
   }
@@ -122,7 +122,7 @@ export class OutboundConnection {
       this.#end({ kind: 'refused', ...refusal });
       return;
     }
-    if (remembersClaims(payload)) this.#known = undefined;
+    if (remembersClaims(payload)) this.#known = null;
     greetingTimer.cancel();
     this.#greetingTimer = null;
     this.#socket.acceptPayloads(this.#options.limits.answerMaxBytes);
