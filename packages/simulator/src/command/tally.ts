@@ -59,6 +59,7 @@ export class Tally {
     slipWrites: 0,
     otherHistoryStops: 0,
     rollbackStops: 0,
+    staleAlarms: 0,
     slipReplacements: 0,
     slipFaults: 0,
     slipRestores: 0,
@@ -152,7 +153,7 @@ export class Tally {
       `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores, ${sum.backupDates} dates, ${sum.backupRefusals} refusals and ${sum.backupDeadlines} deadlines checked`,
       `${sum.undos} mistakes undone, ${sum.undosResumed} by a resumed run, ${sum.undosFromBackup} from the backup`,
       `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
-      `${sum.slipRuns} runs with slips: ${sum.slipWrites} writes in ${sum.slipHistories} histories, ${sum.otherHistoryStops} stops for another history, ${sum.rollbackStops} for a rollback, ${sum.slipReplacements} members replaced, ${sum.slipFaults} faults of links and disks, ${sum.slipRestores} restores`,
+      `${sum.slipRuns} runs with slips: ${sum.slipWrites} writes in ${sum.slipHistories} histories, ${sum.otherHistoryStops} stops for another history, ${sum.rollbackStops} for a rollback, ${sum.staleAlarms} alarms STALE, ${sum.slipReplacements} members replaced, ${sum.slipFaults} faults of links and disks, ${sum.slipRestores} restores`,
       `slowest recovery ${(sum.slowestRecoveryMs / 1000).toFixed(1)} s`,
       `${sum.undecided} histories undecided${this.#seeds()}`,
     ].join('\n');
@@ -174,6 +175,7 @@ export class Tally {
     sum.slipWrites += slips.writes;
     sum.otherHistoryStops += slips.otherHistoryStops;
     sum.rollbackStops += slips.rollbackStops;
+    sum.staleAlarms += slips.staleAlarms;
     sum.slipReplacements += slips.replacements;
     sum.slipFaults += slips.faults;
     sum.slipRestores += slips.restores;

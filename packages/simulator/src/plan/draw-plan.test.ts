@@ -106,7 +106,7 @@ function traitsOfSlip({ slips, members }: RunPlan): readonly string[] {
     slips.kind,
     slips.isToldNew ? 'told new' : 'patient',
     ...(slips.kind === 'second-restore' ? [slips.first, slips.second] : []),
-    ...(slips.kind !== 'rollback' && slips.losesLog ? ['lost log'] : []),
+    ...('losesLog' in slips && slips.losesLog ? ['lost log'] : []),
     ...(slips.troubles ?? []).map((trouble) => `slip with ${trouble}`),
     ...(slips.hasBackup === true ? ['slip with backup'] : []),
     ...(members === 1 ? ['lone slip'] : []),

@@ -17,7 +17,21 @@ export type Swap = {
   readonly losesLog: boolean;
 };
 
+/** Some hosts run on old copies of their volumes for a while. Then real volumes come back, and the operator keeps one side. */
+export type OldCopies = {
+  /** The hosts that are set back, in the order in which they start. */
+  readonly hosts: readonly number[];
+  /** When the copies are taken: while all hosts are stopped, at one moment while they run, or one after the other. */
+  readonly taken: 'stopped' | 'together' | 'apart';
+  /** What the other hosts do meanwhile: they keep running, start again, or stay down until their turn in `back`. */
+  readonly others: 'run' | 'restart' | 'down';
+  /** The hosts that then start with their real volumes, in this order. */
+  readonly back: readonly number[];
+  readonly keeps: 'real' | 'copies';
+};
+
 export type Slip =
+  | ({ readonly kind: 'old-copies' } & OldCopies)
   | ({ readonly kind: 'missing-volumes' } & Swap)
   /** All hosts stop when one of those that come back has so many entries on its disk. */
   | ({ readonly kind: 'interrupted-bootstrap'; readonly entries: number } & Swap)
@@ -32,6 +46,7 @@ export const slipKinds = [
   'second-restore',
   'reused-addresses',
   'rollback',
+  'old-copies',
 ] as const satisfies readonly Slip['kind'][];
 
 export const slipTroubles = [
@@ -68,15 +83,21 @@ export function drawSlipTroubles(random: RandomStream): Pick<SlipPlan, 'troubles
   };
 }
 
+/** Old copies have more variants than any other slip. */
+const oldCopiesChance = 0.4;
+
 export function drawSlips(random: RandomStream, members: number): SlipPlan {
   const isToldNew = random.chance(0.5);
   const replacesItself = random.chance(0.5) || !isToldNew;
   const settings = { isToldNew, replacesItself };
-  // Nobody can tell a lone member that it was rolled back.
-  const kinds = slipKinds.filter((kind) => members > 1 || kind !== 'rollback');
-  const kind = random.pick([...kinds, 'missing-volumes'] as const);
+  // A rollback needs a peer that notices it.
+  const kinds = slipKinds.filter((kind) => kind !== 'old-copies' && (members > 1 || kind !== 'rollback'));
+  const other = random.pick([...kinds, 'missing-volumes'] as const);
   const swap = drawSwap(random, members, replacesItself);
+  const kind = random.chance(oldCopiesChance) ? 'old-copies' : other;
   switch (kind) {
+    case 'old-copies':
+      return { kind, ...settings, ...drawOldCopies(random, members) };
     case 'missing-volumes':
       return { kind, ...settings, ...swap };
     case 'interrupted-bootstrap':
@@ -92,6 +113,17 @@ export function drawSlips(random: RandomStream, members: number): SlipPlan {
     case 'rollback':
       return { kind, ...settings, host: random.integer(members) };
   }
+}
+
+function drawOldCopies(random: RandomStream, members: number): OldCopies {
+  const all = hostsOf(members);
+  return {
+    hosts: random.chance(0.4) ? random.shuffled(all) : someOf(random, all),
+    taken: random.pick(['stopped', 'together', 'apart'] as const),
+    others: random.pick(['run', 'restart', 'down'] as const),
+    back: random.chance(0.4) ? random.shuffled(all) : someOf(random, all),
+    keeps: random.pick(['real', 'copies'] as const),
+  };
 }
 
 function drawSwap(random: RandomStream, members: number, replacesItself: boolean): Swap {

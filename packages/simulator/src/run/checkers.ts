@@ -7,6 +7,7 @@ import { ElectionSafety } from '../checkers/election-safety.ts';
 import { LeaderCompleteness } from '../checkers/leader-completeness.ts';
 import { LogMatching } from '../checkers/log-matching.ts';
 import { Monotonicity } from '../checkers/monotonicity.ts';
+import { NoStaleAlarm } from '../checkers/no-stale-alarm.ts';
 import { OneVotePerTerm } from '../checkers/one-vote-per-term.ts';
 import { ReadLease } from '../checkers/read-lease.ts';
 import { RevisionOrder } from '../checkers/revision-order.ts';
@@ -44,6 +45,7 @@ export class Checkers {
       new CoreInvariants(report),
       new SensibleMessages(report),
       new DurableLog(report),
+      new NoStaleAlarm(report),
       this.boundedMemory,
     ];
     this.revisionOrder = new RevisionOrder(report);

@@ -1,24 +1,22 @@
 import assert from 'node:assert/strict';
-import { toMemberId } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
 import { clusterId } from '../cluster/simulated-member.ts';
 import type { Beginning, Swap } from '../plan/draw-slips.ts';
+import { foundersOf, HostControl } from './host-control.ts';
 import type { SlipBackup } from './slip-backup.ts';
-import { isPublished, type SlipClient } from './slip-client.ts';
+import type { SlipClient } from './slip-client.ts';
 import type { SlipHost } from './slip-host.ts';
 import { keysOf, type SlipJudge } from './slip-judge.ts';
 import type { SlipWorld } from './slip-world.ts';
 import type { Troublemaker } from './troublemaker.ts';
-import { type Setup, Volume } from './volume.ts';
+import type { Setup, Volume } from './volume.ts';
 
-/** The longest time for anything that must happen. A refused connection is tried again after ten seconds. */
-const patienceMs = 60_000;
 const restoredClusterId = clusterId + 1n;
 
-export type OperatorParts = {
+export type OperatorParts<Judge> = {
   readonly world: SlipWorld;
   readonly hosts: readonly SlipHost[];
-  readonly judge: SlipJudge;
+  readonly judge: Judge;
   readonly client: SlipClient;
   readonly troublemaker: Troublemaker;
   readonly backup: SlipBackup | null;
@@ -32,17 +30,19 @@ export class Operator {
   readonly #client: SlipClient;
   readonly #troublemaker: Troublemaker;
   readonly #backup: SlipBackup | null;
+  readonly #control: HostControl;
   readonly #all: readonly number[];
   /** The content of the snapshot that is restored. */
   #snapshot: readonly Uint8Array[] = [];
 
-  constructor({ world, hosts, judge, client, troublemaker, backup }: OperatorParts) {
+  constructor({ world, hosts, judge, client, troublemaker, backup }: OperatorParts<SlipJudge>) {
     this.#world = world;
     this.#hosts = hosts;
     this.#judge = judge;
     this.#client = client;
     this.#troublemaker = troublemaker;
     this.#backup = backup;
+    this.#control = new HostControl(world, hosts, client);
     this.#all = hosts.map((_, host) => host);
   }
 
@@ -68,7 +68,7 @@ export class Operator {
   async #awaitBackup(backup: SlipBackup, history: string): Promise<readonly string[]> {
     const { histories } = this.#judge;
     const writes = [...histories.acknowledged].filter((key) => histories.historyOf(key) === history);
-    await this.#until(
+    await this.#control.until(
       `the backup has the history that begins with ${history}`,
       async () => backup.has(writes),
       300,
@@ -78,21 +78,22 @@ export class Operator {
 
   async #slip(): Promise<void> {
     const { slips } = this.#world;
-    let first = await this.#begin(this.#setUp('first'), this.#all, 'bootstrap');
+    assert(slips.kind !== 'old-copies');
+    let first = await this.#begin(this.#control.setUp('first'), this.#all, 'bootstrap');
     if (slips.kind === 'interrupted-bootstrap') {
       await this.#interrupt(slips.entries, slips.back);
-      return this.#swap(first, slips, this.#setUp('second'), 'bootstrap');
+      return this.#swap(first, slips, this.#control.setUp('second'), 'bootstrap');
     }
-    await this.#establish(first);
+    await this.#control.establish(first);
     switch (slips.kind) {
       case 'missing-volumes':
-        return this.#swap(first, slips, this.#setUp('second'), 'bootstrap');
+        return this.#swap(first, slips, this.#control.setUp('second'), 'bootstrap');
       case 'second-restore':
         await this.#takeSnapshot();
         for (const host of this.#hosts) host.stop();
-        first = await this.#begin(this.#setUp('restored'), this.#all, slips.first);
-        await this.#establish(first);
-        return this.#swap(first, slips, this.#setUp('second'), slips.second);
+        first = await this.#begin(this.#control.setUp('restored'), this.#all, slips.first);
+        await this.#control.establish(first);
+        return this.#swap(first, slips, this.#control.setUp('second'), slips.second);
       case 'reused-addresses': {
         const founders = foundersOf(
           slips.hosts.toSorted((one, other) => one - other),
@@ -102,7 +103,7 @@ export class Operator {
         return this.#swap(
           first,
           slips,
-          { ...this.#setUp('second'), ...ids, founders, tokenHash: 2n },
+          { ...this.#control.setUp('second'), ...ids, founders, tokenHash: 2n },
           'bootstrap',
         );
       }
@@ -111,14 +112,9 @@ export class Operator {
     }
   }
 
-  /** Every setup has the same ids, as when the same command runs again. */
-  #setUp(name: string): Setup {
-    return { name, clusterId, tokenHash: 1n, founders: foundersOf(this.#all, 0) };
-  }
-
   /** Starts these hosts with new volumes, one after the other. */
   async #begin(setup: Setup, hosts: readonly number[], beginning: Beginning): Promise<readonly Volume[]> {
-    const volumes = hosts.map((host) => this.#newVolume(setup, host, setup.name));
+    const volumes = hosts.map((host) => this.#control.newVolume(setup, host, setup.name));
     const restored = { bootstrap: [], 'restore-each': volumes, 'restore-one': volumes.slice(0, 1) }[
       beginning
     ];
@@ -127,11 +123,11 @@ export class Operator {
       // Hosts that are told to be new bootstrap an empty cluster if they do not reach the restored member.
       this.#troublemaker.pauseUntil(
         () =>
-          volumes.every((volume) => this.#hostOf(volume).volume === volume) &&
-          this.#replicasOf(volumes).length === volumes.length,
+          volumes.every((volume) => this.#control.hostOf(volume).volume === volume) &&
+          this.#control.replicasOf(volumes).length === volumes.length,
       );
     }
-    await this.#start(volumes, [0, 0, 20, 300]);
+    await this.#control.start(volumes, [0, 0, 20, 300]);
     return volumes;
   }
 
@@ -140,39 +136,39 @@ export class Operator {
     // A member that stops early lacks the last writes.
     for (const host of random.shuffled(this.#hosts)) {
       host.stop();
-      await this.#pause([0, 0, 0, 200]);
+      await this.#control.pause([0, 0, 0, 200]);
     }
     const others = first.filter(({ founder }) => !swap.areOthersDown && !swap.hosts.includes(founder.host));
     const [second] = await Promise.all([
       this.#begin(setup, swap.hosts, beginning),
-      this.#start(others, [0, 300, 1500]),
+      this.#control.start(others, [0, 300, 1500]),
     ]);
     const isWhole = swap.hosts.length === this.#hosts.length;
     if (slips.kind === 'interrupted-bootstrap' || swap.replacesMember || (isWhole && random.chance(0.7))) {
-      await this.#establish(second);
+      await this.#control.establish(second);
     } else {
-      await this.#pause([300, 1000, 2000, 4000]);
+      await this.#control.pause([300, 1000, 2000, 4000]);
     }
     if (swap.replacesMember) await this.#wipeOne(second);
     const back = swap.back.flatMap((host) => first[host] ?? []);
     if (swap.losesLog) back[0]?.loseLog();
     if (random.chance(0.3)) await this.#restartAllBut(swap.back);
-    await this.#start(back, [0, 0, 300, 2000]);
-    await this.#pause([1500, 3000]);
+    await this.#control.start(back, [0, 0, 300, 2000]);
+    await this.#control.pause([1500, 3000]);
   }
 
   /** After that no member remembers what its peers have said. */
   async #restartAllBut(hosts: readonly number[]): Promise<void> {
     const volumes = this.#hosts.flatMap(({ volume }, host) => (hosts.includes(host) ? [] : (volume ?? [])));
     for (const host of this.#hosts) host.stop();
-    await this.#start(volumes, [0]);
+    await this.#control.start(volumes, [0]);
   }
 
   async #wipeOne(volumes: readonly Volume[]): Promise<void> {
     const wiped = this.#world.random.pick(volumes);
-    const empty = this.#newVolume(wiped.setup, wiped.founder.host, 'wiped');
-    this.#hostOf(empty).start(empty);
-    await this.#establish(volumes.map((volume) => (volume === wiped ? empty : volume)));
+    const empty = this.#control.newVolume(wiped.setup, wiped.founder.host, 'wiped');
+    this.#control.hostOf(empty).start(empty);
+    await this.#control.establish(volumes.map((volume) => (volume === wiped ? empty : volume)));
   }
 
   /** Stops all hosts in the middle of the bootstrap, before any write. */
@@ -180,7 +176,7 @@ export class Operator {
     const wanted = Math.min(entries, 3 + this.#hosts.length);
     const hasEntries = ({ member }: SlipHost): boolean =>
       (member?.core?.state.persistence.durableIndex ?? 0) >= wanted;
-    await this.#until(
+    await this.#control.until(
       'the first entries are written',
       () => this.#hosts.some((host, number) => watched.includes(number) && hasEntries(host)),
       0.5,
@@ -196,24 +192,26 @@ export class Operator {
     const { network, plan, report } = this.#world;
     const original = volumes[number];
     assert(original !== undefined);
-    const host = this.#hostOf(original);
-    const copy = this.#newVolume(original.setup, number, 'copy');
-    const copiedIndex = Math.max(...this.#replicasOf(volumes).map((replica) => replica.status().lastIndex));
+    const host = this.#control.hostOf(original);
+    const copy = this.#control.newVolume(original.setup, number, 'copy');
+    const copiedIndex = Math.max(
+      ...this.#control.replicasOf(volumes).map((replica) => replica.status().lastIndex),
+    );
     await copy.copyFrom(original);
     copy.harm = 'rolled-back';
     this.#troublemaker.stop();
     network.heal();
-    await this.#until(
+    await this.#control.until(
       'the cluster goes on',
       () => (host.replica?.status().commitIndex ?? 0) > copiedIndex + 2,
     );
     this.#client.isWriting = false;
-    await this.#pause([2 * plan.tickMs * plan.electionTimeoutTicks]);
-    await this.#until('all members have all entries', () => this.#areLevel(volumes));
+    await this.#control.pause([2 * plan.tickMs * plan.electionTimeoutTicks]);
+    await this.#control.until('all members have all entries', () => this.#areLevel(volumes));
     const before = host.replica?.status();
     host.start(copy);
     const hasStopped = (): boolean => this.#judge.stoppedWith('damaged').includes(copy);
-    await this.#until(
+    await this.#control.until(
       'the rolled-back member stops or serves',
       () => hasStopped() || this.#client.served.has(copy),
     );
@@ -226,10 +224,10 @@ export class Operator {
     }
     this.#client.isWriting = true;
     this.#troublemaker.start();
-    await this.#pause([300, 2000]);
+    await this.#control.pause([300, 2000]);
     // A member that cannot replace itself stays out until it has its real volume.
     if (hasStopped() && !this.#world.slips.replacesItself) host.start(original);
-    await this.#establish(this.#hosts.flatMap(({ volume }) => volume ?? []));
+    await this.#control.establish(this.#hosts.flatMap(({ volume }) => volume ?? []));
   }
 
   /** Starts the hosts that have a volume of this history, and no others. Each of them must serve, and one must take a write. */
@@ -241,8 +239,8 @@ export class Operator {
     network.heal();
     this.#client.served.clear();
     const written = this.#client.writtenAt(volumes);
-    await this.#start(random.shuffled(volumes), [0]);
-    await this.#until(
+    await this.#control.start(random.shuffled(volumes), [0]);
+    await this.#control.until(
       `${volumes.map(({ name }) => name).join(', ')} serve their history again`,
       () =>
         volumes.every((volume) => this.#client.served.has(volume)) &&
@@ -250,40 +248,9 @@ export class Operator {
     );
   }
 
-  /** Waits until the members have served some writes, and each has on its disk that all of them have run. */
-  async #establish(volumes: readonly Volume[]): Promise<void> {
-    const names = volumes.map(({ name }) => name).join(', ');
-    const isReady = (replica: Replica): boolean => {
-      const { configuration, memberId } = replica.status();
-      return isPublished(replica) && configuration.voters.includes(memberId);
-    };
-    await this.#until(
-      `${names} are ready`,
-      () => this.#replicasOf(volumes).filter(isReady).length === volumes.length,
-    );
-    this.#client.isWriting = true;
-    // The commit index reaches a disk with the entries that follow.
-    for (let round = 0; round < 2; round += 1) {
-      const revision = Math.max(...this.#replicasOf(volumes).map(({ store }) => store.revision));
-      const hasMore = ({ store }: Replica): boolean => !store.isInstalling && store.revision > revision;
-      await this.#until(
-        `${names} take writes`,
-        () => this.#replicasOf(volumes).filter(hasMore).length === volumes.length,
-      );
-    }
-    // A follower applies committed entries even if its own disk stalls.
-    const lastIndex = Math.max(...this.#replicasOf(volumes).map(({ store }) => store.appliedIndex));
-    await this.#until(`${names} have that on their disks`, () =>
-      volumes.every(
-        (volume) => (this.#hostOf(volume).member?.core?.state.persistence.durableIndex ?? 0) >= lastIndex,
-      ),
-    );
-    await this.#pause([0, 300, 1000]);
-  }
-
   #areLevel(volumes: readonly Volume[]): boolean {
     const indexes = volumes.flatMap((volume) => {
-      const core = this.#hostOf(volume).member?.core;
+      const core = this.#control.hostOf(volume).member?.core;
       return [core?.state.log.lastIndex, core?.commit, core?.state.persistence.durableIndex];
     });
     return new Set(indexes).size === 1;
@@ -292,7 +259,7 @@ export class Operator {
   async #takeSnapshot(): Promise<void> {
     const findStore = (): Replica['store'] | undefined =>
       this.#hosts.map(({ replica }) => replica?.store).find((each) => each?.isInstalling === false);
-    await this.#until('a member can give a snapshot', () => findStore() !== undefined);
+    await this.#control.until('a member can give a snapshot', () => findStore() !== undefined);
     const store = findStore();
     assert(store !== undefined);
     const snapshot = store.openSnapshot();
@@ -300,50 +267,4 @@ export class Operator {
     snapshot.close();
     this.#judge.histories.restore(restoredClusterId, keysOf(store));
   }
-
-  #newVolume(setup: Setup, host: number, name: string): Volume {
-    const founder = setup.founders.find((each) => each.host === host);
-    assert(founder !== undefined);
-    return new Volume(this.#world.plan, setup, founder, `${name}-${founder.name}`);
-  }
-
-  #hostOf({ founder }: Volume): SlipHost {
-    const host = this.#hosts[founder.host];
-    assert(host !== undefined);
-    return host;
-  }
-
-  #replicasOf(volumes: readonly Volume[]): readonly Replica[] {
-    return volumes.flatMap((volume) => this.#hostOf(volume).replica ?? []);
-  }
-
-  async #start(volumes: readonly Volume[], gapsMs: readonly number[]): Promise<void> {
-    for (const [at, volume] of volumes.entries()) {
-      if (at > 0) await this.#pause(gapsMs);
-      this.#hostOf(volume).start(volume);
-    }
-  }
-
-  /** Waits for one of these times. */
-  async #pause(choicesMs: readonly number[]): Promise<void> {
-    const { kernel, random } = this.#world;
-    await new Promise<void>((resolve) => {
-      kernel.schedule(random.pick(choicesMs) * 1000, resolve);
-    });
-  }
-
-  /** A violation ends the run, so this never resolves if the condition does not come true in time. */
-  async #until(what: string, isTrue: () => boolean | Promise<boolean>, everyMs = 20): Promise<void> {
-    const { kernel, report } = this.#world;
-    const deadlineUs = kernel.nowUs + patienceMs * 1000;
-    for (let state = isTrue(); !(typeof state === 'boolean' ? state : await state); state = isTrue()) {
-      if (kernel.nowUs > deadlineUs)
-        report({ property: 'liveness', explanation: `the operator waits in vain until ${what}` });
-      await this.#pause([everyMs]);
-    }
-  }
-}
-
-function foundersOf(hosts: readonly number[], idOffset: number): Setup['founders'] {
-  return hosts.map((host) => ({ host, id: toMemberId(BigInt(idOffset + host + 1)), name: `n${host + 1}` }));
 }

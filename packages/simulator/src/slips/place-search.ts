@@ -43,7 +43,7 @@ export class PlaceSearch {
 
   constructor(parts: SearchParts) {
     this.#parts = parts;
-    this.#isToldNew = parts.world.slips.isToldNew && parts.former === null;
+    this.#isToldNew = parts.world.slips.isToldNew && parts.former === null && !parts.volume.isReplacement;
   }
 
   /** Resolves with the owner of the new directory, or with null if the process refuses to start. */
@@ -78,7 +78,7 @@ export class PlaceSearch {
       name: founder.name,
       peerUrl: urlOfHost(founder.host),
       others: setup.founders.filter(({ host }) => host !== founder.host).map(({ host }) => urlOfHost(host)),
-      founder: former === null ? volume.newIdentity : null,
+      founder: former === null && !volume.isReplacement ? volume.newIdentity : null,
       former,
       tokenHash: setup.tokenHash,
       isToldNew: this.#isToldNew,

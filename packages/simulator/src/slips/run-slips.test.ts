@@ -69,3 +69,25 @@ test('two histories share a bucket under partitions and faults of disks, and eac
   assert(faults > 0 && restores >= 2);
   assert.equal((await run({ ...slip, troubles: slipTroubles, hasBackup: true })).story, story);
 });
+
+const oldCopies = { kind: 'old-copies', hosts: [0, 1, 2], taken: 'stopped', others: 'restart' } as const;
+
+test('a real volume that returns to old copies stops their cluster, and either side can be kept', async () => {
+  for (const keeps of ['real', 'copies'] as const) {
+    const { histories, otherHistoryStops, staleAlarms, story } = await run({
+      ...oldCopies,
+      back: [1],
+      keeps,
+    });
+    assert.deepEqual(
+      { histories, otherHistoryStops, staleAlarms },
+      { histories: 2, otherHistoryStops: 1, staleAlarms: 1 },
+    );
+    assert.match(story, keeps === 'real' ? /keeps the data of real-n/ : /keeps the data of copy-n/);
+  }
+});
+
+test('old copies of all volumes stop for a backup that is ahead', async () => {
+  const { story } = await run({ ...oldCopies, back: [], keeps: 'real', hasBackup: true });
+  assert.match(story, /alarm STALE: the cluster serves nothing, because the backup/);
+});

@@ -5,22 +5,16 @@ import type { Trace } from '../kernel/trace.ts';
 import { Network } from '../network/network.ts';
 import type { SlipPlan } from '../plan/draw-slips.ts';
 import type { RunPlan } from '../plan/plan.ts';
+import { CopyJudge } from './copy-judge.ts';
+import { CopyOperator } from './copy-operator.ts';
 import { Operator } from './operator.ts';
 import { SlipBackup } from './slip-backup.ts';
 import { SlipClient } from './slip-client.ts';
 import { SlipHost } from './slip-host.ts';
-import { SlipJudge } from './slip-judge.ts';
+import { type JudgedFigures, SlipJudge } from './slip-judge.ts';
 import { Troublemaker } from './troublemaker.ts';
 
-export type SlipFigures = {
-  /** The histories in which a write was acknowledged, and those writes. */
-  readonly histories: number;
-  readonly writes: number;
-  /** The volumes on which a member stopped because it met another history, or was rolled back. */
-  readonly otherHistoryStops: number;
-  readonly rollbackStops: number;
-  /** How often a host gave up its data, and joined as a new member. */
-  readonly replacements: number;
+export type SlipFigures = JudgedFigures & {
   /** The partitions and the faults of disks, and the states that were restored from the backup. */
   readonly faults: number;
   readonly restores: number;
@@ -49,7 +43,7 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
   };
   const world = { plan, slips, kernel, trace, network, random, report };
   const hosts: SlipHost[] = [];
-  const judge = new SlipJudge(report, hosts);
+  const judge = slips.kind === 'old-copies' ? new CopyJudge(world, hosts) : new SlipJudge(report, hosts);
   const backup = slips.hasBackup === true ? new SlipBackup(world, judge.histories) : null;
   while (hosts.length < plan.members)
     hosts.push(new SlipHost(world, hosts, judge, (host, life) => backup?.optionsOf(host, life)));
@@ -57,20 +51,13 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
   const client = new SlipClient(world, hosts, judge);
   kernel.schedule(0, () => {
     client.start();
-    new Operator({ world, hosts, judge, client, troublemaker, backup })
-      .run()
-      .then(() => (outcome.isDone = true), broken);
+    const parts = { world, hosts, client, troublemaker, backup };
+    const operator =
+      judge instanceof CopyJudge ? new CopyOperator({ ...parts, judge }) : new Operator({ ...parts, judge });
+    operator.run().then(() => (outcome.isDone = true), broken);
   });
   await kernel.run(Number.MAX_SAFE_INTEGER, () => outcome.isDone || outcome.violation !== null).catch(broken);
   trace.story('operator', 'ends the slips');
-  const figures = {
-    histories: judge.servedHistories.length,
-    writes: judge.histories.acknowledged.size,
-    otherHistoryStops: judge.stoppedWith('other-history').length,
-    rollbackStops: judge.stoppedWith('damaged').filter(({ harm }) => harm === 'rolled-back').length,
-    replacements: judge.replacements,
-    faults: troublemaker.faults,
-    restores: backup?.restores ?? 0,
-  };
+  const figures = { ...judge.figures, faults: troublemaker.faults, restores: backup?.restores ?? 0 };
   return { violation: outcome.violation, figures };
 }

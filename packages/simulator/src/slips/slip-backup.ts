@@ -13,16 +13,24 @@ import type { BackupPlan } from '../plan/plan.ts';
 import { keysOf } from './slip-judge.ts';
 import type { SlipWorld } from './slip-world.ts';
 
+/** Old copies and real members may both have continued a chain. A restore then follows one of them, and says so. */
+const forkObserver: typeof strictObserver = {
+  ...strictObserver,
+  warn(message) {
+    if (!message.includes('such as a copy of the cluster')) strictObserver.warn(message);
+  },
+};
+
 /** The one bucket to which the members of all histories upload, because all have the same options. */
 export class SlipBackup {
   readonly bucket: SimulatedBucket;
   readonly #world: SlipWorld;
   readonly #plan: BackupPlan;
-  readonly #histories: OneHistory;
+  readonly #histories: Pick<OneHistory, 'observe'>;
   /** The writes that a restore gives, by chain and log index. */
   readonly #restored = new Map<string, readonly string[]>();
 
-  constructor(world: SlipWorld, histories: OneHistory) {
+  constructor(world: SlipWorld, histories: Pick<OneHistory, 'observe'>) {
     this.#world = world;
     this.#plan = drawBackup(seededRandom(world.plan.seed, 'slips.backup'), world.plan, true);
     this.#histories = histories;
@@ -43,6 +51,11 @@ export class SlipBackup {
   async has(writes: readonly string[]): Promise<boolean> {
     const ends = await this.#ends();
     return ends.some(({ own }) => writes.every((key) => own.includes(key)));
+  }
+
+  /** The writes that any restore gives. */
+  async writes(): Promise<ReadonlySet<string>> {
+    return new Set((await this.#ends()).flatMap(({ own }) => own));
   }
 
   /** If several histories of a cluster id have writes in the bucket, the operator must be asked to choose. */
@@ -87,7 +100,7 @@ export class SlipBackup {
     const reader = await this.#open({ clusterId, chain });
     await using aside = await reader.openStore(
       await reader.locate({ kind: 'index', index: end.index }),
-      strictObserver,
+      this.#world.slips.kind === 'old-copies' ? forkObserver : strictObserver,
     );
     return this.#histories.observe({
       who: `the backup ${name}`,

@@ -2,12 +2,18 @@ import { type Replica, ReplicaError } from '@quorate/replica';
 import { toBytes } from '../workload/requests.ts';
 import { rootAuthor } from '../workload/root-author.ts';
 import type { SlipHost } from './slip-host.ts';
-import { holdingOf, type SlipJudge } from './slip-judge.ts';
 import type { SlipWorld } from './slip-world.ts';
 import type { Volume } from './volume.ts';
 
 const thinkMeanMs = 60;
 const deadlineMs = 1000;
+
+/** Sees what the client is told. */
+export interface ClientWatcher {
+  acknowledged(key: string): void;
+  /** A linearizable read begins. Returns the function that checks the member when it may answer. */
+  reads(): (volume: Volume, replica: Replica) => void;
+}
 
 /** Writes new keys and reads all keys, at any host whose member is ready for clients, whatever history that has. */
 export class SlipClient {
@@ -18,10 +24,10 @@ export class SlipClient {
   readonly #written = new Map<Volume, number>();
   readonly #world: SlipWorld;
   readonly #hosts: readonly SlipHost[];
-  readonly #judge: SlipJudge;
+  readonly #judge: ClientWatcher;
   #writes = 0;
 
-  constructor(world: SlipWorld, hosts: readonly SlipHost[], judge: SlipJudge) {
+  constructor(world: SlipWorld, hosts: readonly SlipHost[], judge: ClientWatcher) {
     this.#world = world;
     this.#hosts = hosts;
     this.#judge = judge;
@@ -54,16 +60,15 @@ export class SlipClient {
     const put = { key: toBytes(key), value: toBytes(volume.name), lease: 0n, ...flags };
     await replica.propose({ $case: 'put', put }, { ...callOf(replica), author: rootAuthor });
     this.#world.trace.detail('client', () => `has written ${key} at ${volume.founder.name}`);
-    this.#judge.histories.acknowledge(key);
+    this.#judge.acknowledged(key);
     this.#written.set(volume, this.writtenAt([volume]) + 1);
   }
 
   async #read(volume: Volume, replica: Replica): Promise<void> {
-    const { histories } = this.#judge;
-    const acknowledgedCount = histories.acknowledged.size;
+    const check = this.#judge.reads();
     await replica.linearize(callOf(replica));
     if (replica.store.isInstalling) return;
-    histories.observeRead(holdingOf(volume, replica), acknowledgedCount);
+    check(volume, replica);
     this.served.add(volume);
   }
 }

@@ -17,6 +17,8 @@ type Loss = 'damaged' | 'data-lost' | 'removed';
 
 /** Sees what happens to the volumes. */
 export interface VolumeWatcher {
+  /** The operator starts a host with this volume. */
+  mounted?(volume: Volume): void;
   /** A member starts on the volume. Returns the observers of its process. */
   starts(volume: Volume, owner: Identity, host: SlipHost): readonly RunObserver[];
   /** That member has stopped itself. */
@@ -81,6 +83,7 @@ export class SlipHost implements AskedHost {
   start(volume: Volume): void {
     this.stop();
     this.#volume = volume;
+    this.#watcher.mounted?.(volume);
     this.#world.trace.story('operator', `starts ${volume.founder.name} with the volume ${volume.name}`);
     this.#seekAfter(0, volume, null);
   }

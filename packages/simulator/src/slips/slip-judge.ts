@@ -4,11 +4,26 @@ import { type Replica, ReplicaError } from '@quorate/replica';
 import { type Identity, StorageError } from '@quorate/storage';
 import { CoreInvariants } from '../checkers/core-invariants.ts';
 import { KeptCopies } from '../checkers/kept-copies.ts';
+import { NoStaleAlarm } from '../checkers/no-stale-alarm.ts';
 import { type Holding, OneHistory, type Position } from '../checkers/one-history.ts';
 import type { Report, RunObserver } from '../cluster/run-observer.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
+import type { ClientWatcher } from './slip-client.ts';
 import type { SlipHost, VolumeWatcher } from './slip-host.ts';
 import type { Volume } from './volume.ts';
+
+export type JudgedFigures = {
+  /** The histories or branches in which a write was acknowledged, and those writes. */
+  readonly histories: number;
+  readonly writes: number;
+  /** The volumes on which a member stopped because it met another history, or was rolled back. */
+  readonly otherHistoryStops: number;
+  readonly rollbackStops: number;
+  /** How often a host gave up its data, and joined as a new member. */
+  readonly replacements: number;
+  /** The reports that have raised the alarm STALE. */
+  readonly staleAlarms: number;
+};
 
 /** What the judge knows of one volume. */
 type Dossier = {
@@ -30,7 +45,7 @@ type Dossier = {
 };
 
 /** Feeds the checkers with what happens on all volumes, and demands a slip that explains each stop of a member. */
-export class SlipJudge implements VolumeWatcher {
+export class SlipJudge implements VolumeWatcher, ClientWatcher {
   readonly histories: OneHistory;
   readonly #report: Report;
   readonly #hosts: readonly SlipHost[];
@@ -43,8 +58,15 @@ export class SlipJudge implements VolumeWatcher {
     this.histories = new OneHistory(report);
   }
 
-  get replacements(): number {
-    return [...this.#dossiers.values()].reduce((sum, { replacements }) => sum + replacements, 0);
+  get figures(): JudgedFigures {
+    return {
+      histories: this.servedHistories.length,
+      writes: this.histories.acknowledged.size,
+      otherHistoryStops: this.stoppedWith('other-history').length,
+      rollbackStops: this.stoppedWith('damaged').filter(({ harm }) => harm === 'rolled-back').length,
+      replacements: [...this.#dossiers.values()].reduce((sum, { replacements }) => sum + replacements, 0),
+      staleAlarms: 0,
+    };
   }
 
   /** The histories in which a write was acknowledged. */
@@ -78,6 +100,15 @@ export class SlipJudge implements VolumeWatcher {
     return [...this.#dossiers].filter(([, { stops }]) => stops.has(code)).map(([volume]) => volume);
   }
 
+  acknowledged(key: string): void {
+    this.histories.acknowledge(key);
+  }
+
+  reads(): (volume: Volume, replica: Replica) => void {
+    const acknowledgedCount = this.histories.acknowledged.size;
+    return (volume, replica) => this.histories.observeRead(holdingOf(volume, replica), acknowledgedCount);
+  }
+
   starts(volume: Volume, owner: Identity, host: SlipHost): readonly RunObserver[] {
     const dossier = this.#dossierOf(volume);
     this.#dossiers.delete(volume);
@@ -107,7 +138,7 @@ export class SlipJudge implements VolumeWatcher {
         dossier.copies.observe(appliedIndex, this.histories.observe(holdingOf(volume, replica)));
       },
     };
-    return [observer, new CoreInvariants(this.#report)];
+    return [observer, new CoreInvariants(this.#report), new NoStaleAlarm(this.#report)];
   }
 
   stopped(volume: Volume, owner: Identity, error: Error): void {
@@ -182,7 +213,7 @@ export class SlipJudge implements VolumeWatcher {
 }
 
 /** The file that represents an engine is on the simulated disk, too. */
-function isDiskFailure(error: Error): boolean {
+export function isDiskFailure(error: Error): boolean {
   if (error instanceof StorageError) return error.code === 'disk-full' || error.code === 'disk-failed';
   return error instanceof EngineError;
 }
@@ -198,14 +229,17 @@ export function keysOf(store: Store): readonly string[] {
   return kvs.toSorted((one, other) => one.modRevision - other.modRevision).map(({ key }) => toText(key));
 }
 
-function noteMembers({ namedIds, removedIds }: Dossier, core: RaftCore): void {
+export function noteMembers(
+  { namedIds, removedIds }: Pick<Dossier, 'namedIds' | 'removedIds'>,
+  core: RaftCore,
+): void {
   for (const { configuration } of core.configurations)
     for (const id of membersOf(configuration)) namedIds.add(id);
   const latest = membersOf(core.configurations.at(-1)?.configuration ?? core.configuration);
   for (const id of namedIds) if (!latest.includes(id)) removedIds.add(id);
 }
 
-function writesIn(entries: readonly Entry[]): ReadonlyMap<string, Position> {
+export function writesIn(entries: readonly Entry[]): ReadonlyMap<string, Position> {
   const writes = new Map<string, Position>();
   for (const entry of entries) {
     const body = entry.kind === 'command' ? decodeCommand(entry.data).body : null;

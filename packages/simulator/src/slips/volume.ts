@@ -29,6 +29,8 @@ export class Volume {
   readonly engines: EngineHost;
   /** What the operator has done to the data. */
   harm: 'rolled-back' | 'log-lost' | null = null;
+  /** Whether the operator has mounted it to replace a member. Its host then joins, and never bootstraps. */
+  isReplacement = false;
   /** Whether operations of the disk were made to fail. */
   hasFailed = false;
   readonly #random: RandomStream;

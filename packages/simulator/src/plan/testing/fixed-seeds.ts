@@ -8,4 +8,5 @@ export const fixedSeeds: readonly number[] = [
   1_000_244,
   1_000_278,
   1_000_442,
+  1_000_903,
 ];

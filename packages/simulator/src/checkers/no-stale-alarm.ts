@@ -1,0 +1,30 @@
+import type { Store } from '@quorate/kv';
+import { standingStaleReports } from '@quorate/kv/internal';
+import type { Input, RaftCore } from '@quorate/raft';
+import type { Replica } from '@quorate/replica';
+import type { MemberIdentity, Report, RunObserver } from '../cluster/run-observer.ts';
+
+/** A cluster whose members have never run on old copies has lost no write, so the alarm STALE would be a false one. */
+export class NoStaleAlarm implements RunObserver {
+  readonly #report: Report;
+  readonly #stores = new Map<number, Store>();
+
+  constructor(report: Report) {
+    this.#report = report;
+  }
+
+  memberStarted({ host }: MemberIdentity, { store }: Replica): void {
+    this.#stores.set(host, store);
+  }
+
+  processDied({ host }: MemberIdentity): void {
+    this.#stores.delete(host);
+  }
+
+  coreStepped({ host, name }: MemberIdentity, _core: RaftCore, input: Input): void {
+    const store = input.type === 'applied' ? this.#stores.get(host) : undefined;
+    if (store === undefined || store.isInstalling || store.alarms().length === 0) return;
+    for (const { description } of standingStaleReports(store))
+      this.#report({ property: 'false-alarm', explanation: `${name} has the alarm STALE: ${description}` });
+  }
+}

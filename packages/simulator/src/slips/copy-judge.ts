@@ -1,0 +1,239 @@
+import { standingStaleReports } from '@quorate/kv/internal';
+import { type Input, membersOf, type Output, type RaftCore } from '@quorate/raft';
+import { type Replica, ReplicaError } from '@quorate/replica';
+import { type Identity, StorageError } from '@quorate/storage';
+import { Branches } from '../checkers/branches.ts';
+import { CoreInvariants } from '../checkers/core-invariants.ts';
+import type { RunObserver } from '../cluster/run-observer.ts';
+import {
+  areApart,
+  bootstrap,
+  contains,
+  type Leadership,
+  type LogPosition,
+  repeatTerm,
+} from './log-position.ts';
+import type { ClientWatcher } from './slip-client.ts';
+import type { SlipHost, VolumeWatcher } from './slip-host.ts';
+import { holdingOf, isDiskFailure, type JudgedFigures, noteMembers, writesIn } from './slip-judge.ts';
+import type { SlipWorld } from './slip-world.ts';
+import type { Volume } from './volume.ts';
+import { VolumeRecord } from './volume-record.ts';
+
+/** Judges a run in which members are set back to old copies of their volumes. DESIGN.md, "Old copies", has the rules. */
+export class CopyJudge implements VolumeWatcher, ClientWatcher {
+  readonly histories: Branches;
+  /** The last entry that was committed before the first copy was mounted. */
+  realEnd: LogPosition = { leadership: bootstrap, index: 0 };
+  /** The writes that the operator has seen in the backup. */
+  backedUp: ReadonlySet<string> = new Set();
+  /** The latest read that lacked a write which a member or the backup could prove. */
+  staleRead: { readonly atUs: number; readonly what: string } | null = null;
+  readonly #world: SlipWorld;
+  readonly #hosts: readonly SlipHost[];
+  readonly #records = new Map<Volume, VolumeRecord>();
+  /** The last volume of each host. */
+  readonly #mounted = new Map<number, Volume>();
+  /** For each volume, the ends of the logs that other hosts have had since its member last started. */
+  readonly #met = new Map<Volume, Map<Leadership, LogPosition>>();
+  /** By member id and term. If an old copy repeats both, the earlier process has ended. */
+  readonly #leaderships = new Map<string, Leadership>();
+  readonly #stops = { 'other-history': new Set<Volume>(), damaged: new Set<Volume>() };
+  readonly #reportIds = new Set<string>();
+  /** When a host last got another volume. Null before the slip. */
+  #changedAtUs: number | null = null;
+  #replacements = 0;
+
+  constructor(world: SlipWorld, hosts: readonly SlipHost[]) {
+    this.#world = world;
+    this.#hosts = hosts;
+    this.histories = new Branches(world.report);
+  }
+
+  get figures(): JudgedFigures {
+    return {
+      histories: this.histories.count,
+      writes: this.histories.acknowledged.size,
+      otherHistoryStops: this.#stops['other-history'].size,
+      rollbackStops: this.#stops.damaged.size,
+      replacements: this.#replacements,
+      staleAlarms: this.#reportIds.size,
+    };
+  }
+
+  get records(): ReadonlyMap<Volume, VolumeRecord> {
+    return this.#records;
+  }
+
+  recordOf(volume: Volume): VolumeRecord {
+    const record = this.#records.get(volume) ?? new VolumeRecord();
+    this.#records.set(volume, record);
+    return record;
+  }
+
+  copies(original: Volume, copy: Volume): void {
+    this.#records.set(copy, this.recordOf(original).copy());
+  }
+
+  mounted(volume: Volume): void {
+    const before = this.#mounted.get(volume.founder.host) ?? volume;
+    this.#mounted.set(volume.founder.host, volume);
+    this.recordOf(volume).refusal = null;
+    if (before === volume) return;
+    this.#changedAtUs = this.#world.kernel.nowUs;
+    this.histories.changeVolumes();
+  }
+
+  acknowledged(key: string): void {
+    this.histories.acknowledge(key);
+  }
+
+  reads(): (volume: Volume, replica: Replica) => void {
+    const { kernel, plan } = this.#world;
+    const start = this.histories.beginRead();
+    // A leader with a lease answers without asking the hosts, whose volumes may have changed.
+    const leaseUs = plan.reads === 'lease' ? plan.tickMs * plan.electionTimeoutTicks * 1000 : 0;
+    const confirmedUs = kernel.nowUs - leaseUs;
+    return (volume, replica) => {
+      if (this.#changedAtUs !== null && this.#changedAtUs >= confirmedUs) return;
+      const holding = holdingOf(volume, replica);
+      const members = membersOf(replica.status().configuration);
+      for (const key of this.histories.observeRead(holding, start)) {
+        const what = `${holding.who} serves without the acknowledged ${key}`;
+        const holders = this.#hosts
+          .flatMap((host) => (host.volume === null ? [] : this.recordOf(host.volume)))
+          .filter(({ writes, memberId }) => writes.has(key) && members.some((id) => id === memberId));
+        if (this.#changedAtUs === null || holders.length * 2 > members.length) this.#fail('branches', what);
+        if (this.backedUp.has(key) || holders.some(({ isSetBack }) => !isSetBack))
+          this.staleRead = { atUs: kernel.nowUs, what };
+      }
+    };
+  }
+
+  starts(volume: Volume, owner: Identity, host: SlipHost): readonly RunObserver[] {
+    const record = this.recordOf(volume);
+    record.memberId = owner.memberId;
+    this.#met.set(volume, new Map());
+    let leader = bootstrap;
+    let observedIndex = 0;
+    const observer: RunObserver = {
+      coreRestored: (_member, core) => {
+        record.restored(core);
+        noteMembers(record, core);
+      },
+      coreStepped: (_member, core, input, output) => {
+        leader = this.#leaderAfter(record, core, input, output) ?? leader;
+        this.#stepped(volume, leader, core, input, output);
+        const { replica } = host;
+        if (replica === null || (input.type !== 'applied' && input.type !== 'snapshot-installed')) return;
+        if (replica.store.isInstalling || replica.store.appliedIndex === observedIndex) return;
+        observedIndex = replica.store.appliedIndex;
+        this.#observe(volume, replica);
+      },
+    };
+    return [observer, new CoreInvariants(this.#world.report)];
+  }
+
+  stopped(volume: Volume, owner: Identity, error: Error): void {
+    if (volume.hasFailed && isDiskFailure(error)) return;
+    const code = error instanceof ReplicaError || error instanceof StorageError ? error.code : 'unknown';
+    const record = this.recordOf(volume);
+    if (this.#changedAtUs === null || !this.#isExplained(code, volume, owner)) {
+      const explanation = `no slip explains why ${owner.name} stopped on the volume ${volume.name}: ${error.stack ?? error.message}`;
+      this.#fail('member-failure', explanation);
+    }
+    record.refusal = code;
+    record.isSetBack ||= code === 'damaged';
+    if (code === 'damaged' || code === 'other-history') this.#stops[code].add(volume);
+  }
+
+  replaces(volume: Volume, { memberId }: Identity): void {
+    this.#replacements += 1;
+    const admitting = [...this.#records.values()].filter(({ namedIds }) => namedIds.has(memberId));
+    const lost = [...this.recordOf(volume).writes.keys()].find(
+      (key) => this.histories.acknowledged.has(key) && !admitting.some(({ writes }) => writes.has(key)),
+    );
+    if (lost !== undefined)
+      this.#fail('kept-copies', `the volume ${volume.name} is given up for a cluster that lacks ${lost}`);
+    this.#records.set(volume, new VolumeRecord());
+  }
+
+  /** The leader that this step shows, if any. */
+  #leaderAfter(
+    record: VolumeRecord,
+    core: RaftCore,
+    input: Input,
+    { persist }: Output,
+  ): Leadership | undefined {
+    const [first] = persist?.entries ?? [];
+    const { role } = core.state;
+    if (role.kind === 'leader' && first?.index === role.termStart) {
+      const leadership = { term: first.term, index: first.index, previous: record.last.leadership };
+      this.#leaderships.set(`${record.memberId} ${first.term}`, leadership);
+      return leadership;
+    }
+    if (input.type !== 'message' || input.message.from !== core.leader) return undefined;
+    return this.#leaderships.get(`${core.leader} ${core.term}`);
+  }
+
+  #stepped(volume: Volume, leader: Leadership, core: RaftCore, input: Input, output: Output): void {
+    const record = this.recordOf(volume);
+    const entries = output.persist?.entries ?? [];
+    if (entries.length > 0 || input.type === 'snapshot-installed') record.follow(leader, core);
+    if (core.role === 'leader')
+      for (const entry of entries) for (const key of writesIn([entry]).keys()) this.histories.propose(key);
+    record.stepped(core);
+    for (const [key, { index }] of writesIn(output.entriesToApply))
+      if (!record.writes.has(key)) record.writes.set(key, index);
+    if (output.events.some(({ type }) => type === 'configuration-changed')) noteMembers(record, core);
+    if (this.#changedAtUs === null && record.committed.index > this.realEnd.index)
+      this.realEnd = record.committed;
+    for (const other of this.#mounted.values())
+      if (other !== volume) this.#met.get(other)?.set(record.last.leadership, record.last);
+  }
+
+  #observe(volume: Volume, replica: Replica): void {
+    const { store } = replica;
+    const { writes } = this.recordOf(volume);
+    const keys = new Set(this.histories.observe(holdingOf(volume, replica)));
+    for (const [key, index] of writes) {
+      if (index <= store.appliedIndex && !keys.has(key))
+        this.#fail('kept-copies', `the volume ${volume.name} has lost ${key} at index ${store.appliedIndex}`);
+    }
+    for (const key of keys) if (!writes.has(key)) writes.set(key, store.appliedIndex);
+    for (const { id, description } of standingStaleReports(store)) {
+      if (this.#reportIds.has(id)) continue;
+      this.#reportIds.add(id);
+      if (this.#changedAtUs === null || this.histories.applied.isSubsetOf(keys))
+        this.#fail('false-alarm', `${volume.name} lacks no write, and has the alarm STALE: ${description}`);
+    }
+  }
+
+  #isExplained(code: string, volume: Volume, { memberId }: Identity): boolean {
+    const { last, committed, isSetBack } = this.recordOf(volume);
+    const others = [...this.#records].flatMap(([other, record]) => (other === volume ? [] : record));
+    const neighbours = [...this.#mounted.values()].filter((other) => other !== volume);
+    const met = [
+      ...(this.#met.get(volume)?.values() ?? []),
+      ...neighbours.map((each) => this.recordOf(each).last),
+    ];
+    switch (code) {
+      case 'other-history':
+        return met.some((other) => areApart(last, other) || repeatTerm(last, other));
+      case 'damaged': {
+        const hasTwin = [...this.#records.keys()].some(
+          (other) => other !== volume && other.founder.host === volume.founder.host,
+        );
+        return isSetBack || (hasTwin && met.some((other) => contains(other, committed)));
+      }
+      case 'removed':
+        return others.some(({ removedIds }) => removedIds.has(memberId));
+      default:
+        return false;
+    }
+  }
+
+  #fail(property: string, explanation: string): void {
+    this.#world.report({ property, explanation });
+  }
+}
