@@ -101,4 +101,64 @@ export const historyMutations: readonly Mutation[] = [
     ],
     detectors: [slips(100)],
   },
+  {
+    name: 'terms-without-ids',
+    fault: 'leaders begin with a no-op, so real data is taken for an old copy, or spliced with one',
+    edits: [
+      {
+        file: `${identity}/own-lineage.ts`,
+        find: 'if (version < versionOfKind.startTerm && this.#current.starts.length === 0) return null;',
+        replace: 'if (version >= 0) return null;',
+      },
+    ],
+    detectors: [slips(200)],
+  },
+  {
+    name: 'committed-branches-not-compared',
+    fault: 'members whose committed entries differ take each other for peers, unless a term is repeated',
+    edits: [
+      {
+        file: `${identity}/lineage.ts`,
+        find: 'return oneId !== null && otherId !== null && oneId !== otherId;',
+        replace: 'return false;',
+      },
+    ],
+    detectors: [slips(300)],
+  },
+  {
+    name: 'lost-writes-not-reported',
+    fault: 'old copies serve on beside a member that has the writes which they lack',
+    edits: [
+      {
+        file: `${identity}/history-guard.ts`,
+        find: 'if (core.leader !== null) return this.#reportLostWrites();',
+        replace: 'if (core.leader !== null) return;',
+      },
+    ],
+    detectors: [slips(200)],
+  },
+  {
+    name: 'stale-cluster-serves',
+    fault: 'the alarm STALE is raised, and the members serve on',
+    edits: [
+      {
+        file: 'packages/replica/src/driver/corruption-gate.ts',
+        find: 'each.alarm === AlarmType.STALE || ',
+        replace: '',
+      },
+    ],
+    detectors: [slips(200)],
+  },
+  {
+    name: 'uncommitted-entries-make-a-branch',
+    fault: 'a deposed leader with an uncommitted first entry is taken for a member of another branch',
+    edits: [
+      {
+        file: `${identity}/history-claim.ts`,
+        find: 'Math.min(one.durableCommit, other.durableCommit)',
+        replace: 'Math.max(one.durableCommit, other.durableCommit)',
+      },
+    ],
+    detectors: [simulate(100, '--slips')],
+  },
 ];
