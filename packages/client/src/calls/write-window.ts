@@ -40,6 +40,8 @@ export class WriteWindow {
   #quickestMs = Infinity;
   /** The quickest answer since the last jump. */
   #baseMs = Infinity;
+  /** Whether the limit is below `callsMax`. */
+  #isLimiting = false;
   #halvedMs = -Infinity;
   /** When the limit was last set. It is forgotten two timeouts later. */
   #resizedMs = 0;
@@ -95,10 +97,6 @@ export class WriteWindow {
     return this.#slots.close();
   }
 
-  get #isLimiting(): boolean {
-    return this.#slots.limit < this.#callsMax;
-  }
-
   #noteTimeout(write: WindowedWrite, tookMs: number): void {
     const { active, limit } = this.#slots;
     this.#latestMs = 0;
@@ -115,7 +113,6 @@ export class WriteWindow {
   }
 
   #noteAnswer(write: WindowedWrite, tookMs: number): void {
-    const { active, limit } = this.#slots;
     if (tookMs < this.#baseMs || tookMs - this.#latestMs > jumpShare * this.#timeoutMs) this.#baseMs = tookMs;
     this.#latestMs = tookMs;
     this.#quickestMs = Math.min(this.#quickestMs, tookMs);
@@ -123,12 +120,14 @@ export class WriteWindow {
       if (tookMs - this.#baseMs > agedShare * this.#timeoutMs) this.halve(write);
       return;
     }
+    const { active, limit } = this.#slots;
     const hasQueued = tookMs - this.#quickestMs > queuedShare * (this.#timeoutMs - this.#quickestMs);
     if (active >= Math.floor(limit)) this.#resize(limit + (hasQueued ? 1 / (slowRounds * limit) : 1));
   }
 
   #resize(limit: number): void {
     this.#resizedMs = this.#clock.nowMs();
+    this.#isLimiting = Math.max(windowMin, limit) < this.#callsMax;
     this.#slots.resize(Math.min(this.#callsMax, Math.max(windowMin, limit)));
   }
 }
