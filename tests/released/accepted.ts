@@ -323,6 +323,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     with: 'You can no longer roll back',
   }),
   highestClusterVersion('0.3.0', 4),
+  highestClusterVersion('0.4.0', 5),
   outageMessage('0.2.0', 'another client is the owner'),
   outageMessage('0.3.0', 'the name has another owner'),
   {

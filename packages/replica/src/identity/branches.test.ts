@@ -72,7 +72,7 @@ for (const [name, realKeys, copyKeys, options] of [
   ['is as long', 5, 5, {}],
   ['is longer', 20, 0, {}],
   ['ends before their snapshot', 5, 20, { compaction: { entries: 5, tailEntries: 1 } }],
-]) {
+] as const) {
   test(`a real log that ${name} is kept, and the old copies stop serving`, async () => {
     const { cluster, real } = await branch(realKeys, copyKeys, options);
     await using _ = cluster;
