@@ -39,6 +39,8 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
   /** By member id and term. If an old copy repeats both, the earlier process has ended. */
   readonly #leaderships = new Map<string, Leadership>();
   readonly #stops = { 'other-history': new Set<Volume>(), damaged: new Set<Volume>() };
+  /** For each volume, the writes that were acknowledged when its member last started. */
+  readonly #earlierWrites = new Map<Volume, ReadonlySet<string>>();
   readonly #reportIds = new Set<string>();
   /** When a host last got another volume. Null before the slip. */
   #changedAtUs: number | null = null;
@@ -104,7 +106,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
           .flatMap((host) => (host.volume === null ? [] : this.recordOf(host.volume)))
           .filter(({ writes, memberId }) => writes.has(key) && members.some((id) => id === memberId));
         if (this.#changedAtUs === null || holders.length * 2 > members.length) this.#fail('branches', what);
-        if (this.backedUp.has(key) || holders.some(({ isSetBack }) => !isSetBack))
+        if (this.#isProvenByBackup(key) || holders.some(({ isSetBack }) => !isSetBack))
           this.staleRead = { atUs: kernel.nowUs, what };
       }
     };
@@ -114,6 +116,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     const record = this.recordOf(volume);
     record.memberId = owner.memberId;
     this.#met.set(volume, new Map());
+    this.#earlierWrites.set(volume, new Set(this.histories.acknowledged));
     let leader = bootstrap;
     let observedIndex = 0;
     const observer: RunObserver = {
@@ -156,6 +159,14 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     if (lost !== undefined)
       this.#fail('kept-copies', `the volume ${volume.name} is given up for a cluster that lacks ${lost}`);
     this.#records.set(volume, new VolumeRecord());
+  }
+
+  /** A leader takes what others have uploaded while it ran for the writes of a copy that runs beside its cluster. */
+  #isProvenByBackup(key: string): boolean {
+    const leaders = this.#hosts.flatMap(({ member, volume }) =>
+      member?.core?.role === 'leader' ? (volume ?? []) : [],
+    );
+    return this.backedUp.has(key) && leaders.every((volume) => this.#earlierWrites.get(volume)?.has(key));
   }
 
   /** The leader that this step shows, if any. */
@@ -226,8 +237,15 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
         );
         return isSetBack || (hasTwin && met.some((other) => contains(other, committed)));
       }
-      case 'removed':
-        return others.some(({ removedIds }) => removedIds.has(memberId));
+      case 'removed': {
+        // A new member of one branch cannot tell the other from its own until it has entries.
+        const admitting = others.filter(({ namedIds }) => namedIds.has(memberId));
+        const turnsAway = (other: VolumeRecord): boolean =>
+          !other.namedIds.has(memberId) &&
+          !areApart(other.committed, committed) &&
+          admitting.some((each) => areApart(each.committed, other.committed));
+        return others.some((other) => other.removedIds.has(memberId) || turnsAway(other));
+      }
       default:
         return false;
     }
