@@ -267,7 +267,10 @@ tests:
       - { series: 'etcd_server_is_learner{job="quorate-b", instance="n2"}', values: 0x12 }
       - { series: 'etcd_server_is_learner{job="quorate-b", instance="n4"}', values: 0x12 }
       - { series: 'etcd_server_is_learner{job="quorate-b", instance="n5"}', values: 0x12 }
-      - { series: 'etcd_server_proposals_committed_total{job="quorate-c", instance="n1"}', values: 5000+60000x12 }
+      - {
+          series: 'etcd_server_proposals_committed_total{job="quorate-c", instance="n1"}',
+          values: 5000+60000x12,
+        }
       - { series: 'etcd_server_proposals_applied_total{job="quorate-c", instance="n1"}', values: 0+60000x12 }
     promql_expr_test:
       - expr: sum by (alertname, job, Remote) (ALERTS{alertstate="firing"})

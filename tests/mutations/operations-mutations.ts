@@ -67,8 +67,8 @@ export const operationsMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/driver/corruption-gate.ts`,
-        find: '    if (this.isDoubted) {',
-        replace: '    if (this.isDoubted && this.isUnopposed) {',
+        find: 'if (!this.isDoubted) return;',
+        replace: 'if (!this.isDoubted || !this.isUnopposed) return;',
       },
     ],
     detectors: [tests(alarmTests)],

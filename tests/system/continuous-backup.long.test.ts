@@ -197,7 +197,9 @@ test('the guide works, with "quorate up" for its member', async () => {
   ].map((block) => block.replaceAll('file:///mnt', pathToFileURL(directory.path).href));
   const [makeKey = '', serve = ''] = begin.split('\n');
   await guide.succeeds(makeKey);
-  await using cluster = guide.start(serve.replace('serve', `up --members 1 --base-port ${base}`).replace(' --wait-for-backup', ''));
+  await using cluster = guide.start(
+    serve.replace('serve', `up --members 1 --base-port ${base}`).replace(' --wait-for-backup', ''),
+  );
   await cluster.prints(/Ready: /);
   const endpoint = `127.0.0.1:${base}`;
   await using client = new QuorateClient({ endpoints: endpoint, timeoutMs: requestTimeoutMs });

@@ -33,6 +33,8 @@ export type Identity = {
   readonly tokenHash?: bigint;
   /** Set once a peer has shown that the log had this entry, and has lost it. The member must not run again. */
   readonly lostIndex?: LogIndex;
+  /** With `lostIndex`, from format 6 on: the last committed entry that the log still had, and the id of its term, or 0n. */
+  readonly keptEntry?: { readonly index: number; readonly termId: bigint };
 };
 
 type Origin = {
@@ -88,6 +90,7 @@ export async function writeIdentity(
       history: identity.history,
       tokenHash: identity.tokenHash,
       lostIndex: identity.lostIndex,
+      keptEntry: identity.keptEntry,
     },
     (_, value: unknown) => (typeof value === 'bigint' ? value.toString(16) : value),
     2,
@@ -145,7 +148,7 @@ function parseIdentity(text: string, path: string): IdentityFile {
     throw damaged(path, null, 'it has no valid formatVersion');
   }
   const { name, token, joinedAt, joinedPeers, unpublished, origin, restoredFrom } = fields;
-  const { history, tokenHash, lostIndex } = fields;
+  const { history, tokenHash, lostIndex, keptEntry } = fields;
   if (typeof name !== 'string') throw damaged(path, null, 'it has no name');
   if (token !== undefined && typeof token !== 'string') throw damaged(path, null, 'its token is no string');
   const identity = {
@@ -164,6 +167,7 @@ function parseIdentity(text: string, path: string): IdentityFile {
     ...(history !== undefined && { history: parseHistory(history, path) }),
     ...(tokenHash !== undefined && { tokenHash: parseId(tokenHash, 'tokenHash', path) }),
     ...(lostIndex !== undefined && { lostIndex: parseIndex(lostIndex, 'lostIndex', path) }),
+    ...(keptEntry !== undefined && { keptEntry: parseKeptEntry(keptEntry, path) }),
   };
   return { identity, formatVersion: version };
 }
@@ -185,6 +189,14 @@ function parseOrigin(value: unknown, path: string): Origin {
 function parseHistory(value: unknown, path: string): NonNullable<Identity['history']> {
   const { id, index } = (value ?? {}) as Record<string, unknown>;
   return { id: parseId(id, 'history', path), index: parseIndex(index, 'history', path) };
+}
+
+function parseKeptEntry(value: unknown, path: string): NonNullable<Identity['keptEntry']> {
+  const { index, termId } = (value ?? {}) as Record<string, unknown>;
+  return {
+    index: parseIndex(index, 'keptEntry', path),
+    termId: termId === '0' ? 0n : parseId(termId, 'keptEntry', path),
+  };
 }
 
 function parseIndex(value: unknown, field: string, path: string): LogIndex {

@@ -5,6 +5,7 @@ import { AlarmRequest_AlarmAction as AlarmAction, AlarmType, PutRequest } from '
 import { seededRandom } from '@quorate/raft/testing';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
+import { historyTalkOf } from './history-talk.ts';
 
 const callOf = ({ clock }: ReplicaCluster) => ({ deadlineMs: clock.monotonicMs() + 5_000 });
 
@@ -144,4 +145,16 @@ test('below cluster version 6 a term begins with a no-op', async () => {
   const { cluster } = await branch(1, 1, { versionPolicy: () => ({ max: 5 }) });
   await using _ = cluster;
   assert.deepEqual(lineageOf(cluster.member(1).store).starts, []);
+});
+
+test('a greeting has the present revision, and not that of the last tick', async () => {
+  const { cluster } = await branch(0, 1);
+  await using _ = cluster;
+  const leader = await cluster.awaitLeader();
+  const put = PutRequest.create({ key: Buffer.from('last') });
+  await cluster.clock.finish(leader.propose({ $case: 'put', put }, callOf(cluster)));
+  assert.equal(
+    historyTalkOf(cluster.eventsOf(leader.status().memberId)).claim().revision,
+    leader.store.revision,
+  );
 });

@@ -28,6 +28,9 @@ import type { OwnHistory } from './own-history.ts';
 /** For so many election timeouts, a member that has met another history waits for its first leader. */
 const leaderlessTimeouts = 5;
 
+/** The members of another branch learn what this one has when they connect, which they try every second. */
+const branchWaitMinMs = 3_000;
+
 /** The part of `StaleAlarm` that the guard needs. */
 type Alarm = { report(report: StaleReport): void };
 
@@ -137,8 +140,8 @@ export class HistoryGuard implements Feature {
     const { voters } = core.configuration;
     const isOutvoted =
       voters.length > 0 && voters.filter((id) => this.#foreign.has(id)).length * 2 >= voters.length;
-    const hasWaited = nowMs - this.#foreignSinceMs >= leaderlessTimeouts * electionTimeoutMs;
-    // The members of another branch need some time to learn what this one has.
+    const waitMs = Math.max(leaderlessTimeouts * electionTimeoutMs, this.#isBranch ? branchWaitMinMs : 0);
+    const hasWaited = nowMs - this.#foreignSinceMs >= waitMs;
     const mustStop = hasWaited ? isOutvoted || !this.#hasHadLeader : isOutvoted && !this.#isBranch;
     const explanation = mustStop ? this.#explain() : null;
     if (explanation !== null) this.#driver.fail(new ReplicaError('other-history', explanation));

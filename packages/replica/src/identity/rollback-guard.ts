@@ -1,3 +1,4 @@
+import { versionOfKind } from '@quorate/kv/internal';
 import { advice, carryAdvice, type Wording } from '@quorate/protocol/internal';
 import {
   formatMemberId,
@@ -13,6 +14,7 @@ import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import type { PeerEvents } from '../peers/peer-transport.ts';
 import { type HistoryClaim, lacksEntry, type StampedMessage } from './history-claim.ts';
+import { termIdAt } from './lineage.ts';
 import type { OwnHistory } from './own-history.ts';
 
 /** No cluster has so many members. The claims of removed ones go when there are more. */
@@ -108,7 +110,10 @@ export class RollbackGuard implements Feature {
     const remedy = advice`. ${{ kind: 'replace-member', id: formatMemberId(memberId), name, peerUrl }}`;
     const stop = (error: unknown): void => this.#driver.fail(error);
     // Without the record, a later leader would take the member for one that is only behind.
-    const recorded = directory?.changeIdentity((identity) => ({ ...identity, lostIndex }));
+    const termId = termIdAt(this.#own.lineage.current, core.commit);
+    const hasTermIds = termId !== null && (directory?.formatVersion ?? 0) >= versionOfKind.startTerm;
+    const kept = hasTermIds && { keptEntry: { index: core.commit, termId } };
+    const recorded = directory?.changeIdentity((identity) => ({ ...identity, lostIndex, ...kept }));
     this.#stopping = Promise.resolve(recorded).then(
       () => stop(rolledBack(directory, lostIndex, remedy)),
       stop,

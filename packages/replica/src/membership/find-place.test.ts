@@ -143,3 +143,16 @@ test('a founding member joins a restored cluster whose members have their config
   assert.equal(await decide({ b: changed, c: changed }), 'voter for 4');
   assert.equal(await decide({ b: restored, c: changed }), 'voter for 1');
 });
+
+test('a disk that was set back joins only a cluster that has its last entry', async () => {
+  const own = { id: 5n, index: 3 };
+  const former = { ...ids, history: own, keptEntry: { index: 20, termId: 1n } };
+  const beside = async (durableCommit: number, id: bigint) => {
+    const lineage = { starts: [{ id, term: 3, index: 10 }], isPartial: false };
+    const history = { ...own, isCommitted: true, durableCommit, lineage };
+    return decide({ b: { ...running([a, b, c]), history } }, { former });
+  };
+  assert.equal(await beside(30, 1n), 'voter for 1');
+  assert.equal(await beside(30, 2n), 'other-history');
+  assert.equal(await beside(19, 1n), 'wait');
+});

@@ -10,6 +10,7 @@ import {
 } from '@quorate/raft';
 import type { Identity } from '@quorate/storage';
 import { areOfOtherHistories, claimOf, type HistoryClaim } from '../identity/history-claim.ts';
+import { termIdAt } from '../identity/lineage.ts';
 import type { Peer } from '../peers/peer-transport.ts';
 import { hasRestoredState } from '../sources-of.ts';
 import type { Admission } from './admission.ts';
@@ -138,7 +139,11 @@ function placeOfNew(seeker: Seeker, asked: readonly Asked[], running: readonly R
       if ('problem' in each) {
         if (each.isUnknown)
           return notAdded(each.url, advice` (or ${setting('peer-cert-file')} is not for that URL)`);
-      } else if (each.description.settled === null && each.description.isIncomplete && each.description.clusterId !== founder?.clusterId) {
+      } else if (
+        each.description.settled === null &&
+        each.description.isIncomplete &&
+        each.description.clusterId !== founder?.clusterId
+      ) {
         // A member that has just joined will soon say more.
         return each.description.history === undefined ? notAdded(each.url) : wait(unread(each.url));
       }
@@ -335,7 +340,8 @@ function findOtherHistory(running: readonly Running[], former: Seeker['former'])
       reason: advice`this member cannot run with the data in ${setting('data-dir')}, which does not have the history ${named.history.id.toString(16)} of ${named.url}: it is from another bootstrap or restore, or from before the cluster got that id. No data was changed: to join that cluster, move the directory away; to keep this data, stop the other members first`,
     };
   }
-  if (claims.some(({ history }) => history.id === own.id)) return null;
+  const kin = claims.filter(({ history }) => history.id === own.id);
+  if (kin.length > 0) return former.keptEntry === undefined ? null : findOtherBranch(kin, former.keptEntry);
   const id = own.id.toString(16);
   const other = claims.find(({ history }) => areOfOtherHistories(claimOf(own), history));
   if (other === undefined)
@@ -344,6 +350,22 @@ function findOtherHistory(running: readonly Running[], former: Seeker['former'])
   return {
     kind: 'other-history',
     reason: advice`the unusable data in ${setting('data-dir')} is of history ${id}, and ${other.url} has ${theirs}. No data was changed: start the others with their directories of history ${id}, or move this one away to join them`,
+  };
+}
+
+/** A disk that was set back is an old copy of one branch of its history, and may have writes that another branch lacks. */
+function findOtherBranch(
+  claims: readonly { readonly url: string; readonly history: HistoryClaim }[],
+  { index, termId }: NonNullable<Identity['keptEntry']>,
+): Place | null {
+  const judge = claims.find(({ history }) => history.durableCommit >= index);
+  if (judge === undefined)
+    return wait(`waiting for a member that has entry ${index}, with which the data here ends`);
+  const { url, history } = judge;
+  if (history.lineage === undefined || (termIdAt(history.lineage, index) ?? termId) === termId) return null;
+  return {
+    kind: 'other-history',
+    reason: advice`the unusable data in ${setting('data-dir')} has committed entries that ${url} lacks, as when members have run on old copies of their data directories. No data was changed: start the others with their real directories, or move this one away to join them`,
   };
 }
 

@@ -8,8 +8,9 @@ import {
   readSegment,
   type SegmentObject,
 } from '@quorate/backup/internal';
-import type { StoreEntry } from '@quorate/kv';
+import type { CommandBody, StoreEntry } from '@quorate/kv';
 import { lineageOf, termStartIn } from '@quorate/kv/internal';
+import { tellEffects } from '@quorate/protocol/internal';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import type { AppliedLog } from './applied-log.ts';
@@ -65,9 +66,9 @@ export class ChainComparison {
     attempt.progressed();
     // The logs differ at this index, and maybe before.
     let foreignIndex = end.index > store.appliedIndex ? store.appliedIndex + 1 : Infinity;
-    let otherWriteIndex = 0;
+    let writeIndex = 0;
     const hasLostWrites = (): boolean =>
-      otherWriteIndex >= foreignIndex ||
+      writeIndex >= foreignIndex ||
       end.revision > this.#revisionAtMost(Math.min(foreignIndex - 1, end.index)) ||
       points.some(({ index, revision }) => index >= foreignIndex - 1 && revision < end.revision);
     for (const segment of line.filter((each) => this.#isComparable(each)).slice(0, comparedMax)) {
@@ -76,9 +77,9 @@ export class ChainComparison {
       if (verdict === 'own' && segment.index === end.index) return { end, kind: 'consistent' };
       if (verdict === 'foreign') foreignIndex = Math.min(foreignIndex, segment.index);
       if (verdict === 'own' || hasLostWrites()) break;
-      const { entries, lastOtherWrite } = await this.#read(segment, attempt);
+      const { entries, lastWrite } = await this.#read(segment, attempt);
       foreignIndex = Math.min(foreignIndex, await this.#firstForeign(entries, attempt));
-      otherWriteIndex = Math.max(otherWriteIndex, lastOtherWrite);
+      writeIndex = Math.max(writeIndex, lastWrite);
     }
     if (hasLostWrites()) return { end, kind: 'lost-writes' };
     if (foreignIndex === Infinity) return { end, kind: 'consistent' };
@@ -105,20 +106,20 @@ export class ChainComparison {
   async #read(
     segment: SegmentObject,
     attempt: Attempt,
-  ): Promise<{ entries: readonly StoreEntry[]; lastOtherWrite: number }> {
+  ): Promise<{ entries: readonly StoreEntry[]; lastWrite: number }> {
     try {
       const { entries } = await readSegment(this.#options, segment, attempt.signal);
       attempt.progressed();
       const write = entries.findLast((entry) => {
         const command = decodeEntry(entry);
-        return command !== undefined && isWriteWithoutRevision(command);
+        return command !== undefined && (isWriteWithoutRevision(command) || mayPutKey(command.body));
       });
-      return { entries, lastOtherWrite: write?.index ?? 0 };
+      return { entries, lastWrite: write?.index ?? 0 };
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       const { logger = this.#driver.logger } = this.#options;
       logger.info({ chain: segment.chain }, `compares a segment only by its name: ${error.message}`);
-      return { entries: [], lastOtherWrite: 0 };
+      return { entries: [], lastWrite: 0 };
     }
   }
 
@@ -127,10 +128,14 @@ export class ChainComparison {
     const { store } = this.#driver;
     const firstIndex = entries[0]?.index;
     if (firstIndex === undefined) return Infinity;
-    const start = lineageOf(store).starts.find(({ index, id }) => {
-      const data = entries[index - firstIndex]?.data;
-      return data !== undefined && (data === null || termStartIn(data)?.id !== id);
-    });
+    const { starts, isPartial } = lineageOf(store);
+    const knownFrom = isPartial ? (starts[0]?.index ?? Infinity) : 0;
+    const ids = new Map(starts.map(({ index, id }) => [index, id]));
+    // Either log may begin a term that the other lacks.
+    const start = entries.find(
+      ({ index, data }) =>
+        index >= knownFrom && (data === null ? undefined : termStartIn(data)?.id) !== ids.get(index),
+    );
     const lastIndex = Math.min(firstIndex + entries.length - 1, store.appliedIndex, start?.index ?? Infinity);
     for await (const piece of this.#log.read(
       Math.max(firstIndex, this.#log.firstIndex),
@@ -145,6 +150,13 @@ export class ChainComparison {
     }
     return start?.index ?? Infinity;
   }
+}
+
+/** The names have revisions only for the ends of segments, so they cannot tell on which side of a branch point a put lies. */
+function mayPutKey(body: CommandBody): boolean {
+  let mayPut = false;
+  tellEffects(body, { write: () => (mayPut = true) });
+  return mayPut;
 }
 
 /** The last segment and those that lead to it, the newest first. */

@@ -121,9 +121,9 @@ export class ChainFinder {
     attempt.progressed();
     const { appliedIndex } = this.#driver.store;
     const end = objects.findLast(({ index }) => index <= appliedIndex);
-    if (end === undefined) return null;
     if (isAhead === 'foreign')
       return this.refuse(id.chain, 'it has entries that this cluster has not committed');
+    if (end === undefined) return null;
     const isKnown =
       known?.id.chain === id.chain && known.end.index === end.index && known.end.link === end.link;
     const verdict = isKnown ? 'own' : await this.#log.judge(end, attempt);

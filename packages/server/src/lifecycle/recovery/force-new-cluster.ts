@@ -64,7 +64,13 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
       await moveSnapshot(snapshots, clusterId);
       // No peer can have other data of the new cluster, so the directory counts as published.
       // Its first leader starts another history, in which no entry is lost.
-      const { unpublished: _, history: _history, lostIndex: _lostIndex, ...identity } = directory.identity;
+      const {
+        unpublished: _,
+        history: _history,
+        lostIndex: _lostIndex,
+        keptEntry: _keptEntry,
+        ...identity
+      } = directory.identity;
       const origin = { sourceId: identity.clusterId, sourceRevision: 0, startRevision: 0, replaces: [] };
       const lastStart = { wasForced: false, wasListedAlone: false };
       // The new origin must not hide that the log does not have the first state.
