@@ -122,12 +122,16 @@ export class CopyOperator {
     await this.#awaitService(writes);
     await this.#control.start(rest, [0, 300]);
     for (const volume of rest) {
+      const needsOperator = (): boolean => {
+        const { refusal } = judge.recordOf(volume);
+        if (this.#control.hostOf(volume).keepsItsData) return true;
+        return world.slips.replacesItself ? refusal === 'other-history' : refusal !== null;
+      };
       await this.#control.until(`the member on ${volume.name} serves or stops`, () => {
         this.#disarm();
-        return client.served.has(volume) || judge.recordOf(volume).refusal !== null;
+        return client.served.has(volume) || needsOperator();
       });
-      const { refusal } = judge.recordOf(volume);
-      if (refusal === null || (world.slips.replacesItself && refusal !== 'other-history')) continue;
+      if (!needsOperator()) continue;
       const empty = this.#control.newVolume(volume.setup, volume.founder.host, 'empty');
       empty.isReplacement = true;
       this.#control.hostOf(empty).start(empty);

@@ -37,6 +37,8 @@ export type SearchParts = {
 
 /** Repeats the production `findPlace` over the simulated network, as the server's `foundOrJoin` does. */
 export class PlaceSearch {
+  /** Whether the process has refused to start because the cluster lacks its data. */
+  hasMetOtherHistory = false;
   readonly #parts: SearchParts;
   readonly #isToldNew: boolean;
   #admittedAs: MemberId | null = null;
@@ -63,6 +65,7 @@ export class PlaceSearch {
           (await this.#apply(world.random.pick(place.urls), place.admission)) ?? this.#admittedAs;
       } else {
         if (told !== String(place.reason)) world.trace.story(name, (told = String(place.reason)));
+        this.hasMetOtherHistory = place.kind === 'other-history';
         if (place.kind !== 'wait') return null;
       }
       await new Promise<void>((resolve) => {

@@ -39,6 +39,7 @@ export class SlipHost implements AskedHost {
   readonly #watcher: VolumeWatcher;
   readonly #backupOf: MemberParts['backupOf'];
   #volume: Volume | null = null;
+  #keptVolume: Volume | null = null;
   #process: Process | null = null;
 
   constructor(
@@ -88,8 +89,14 @@ export class SlipHost implements AskedHost {
     this.#seekAfter(0, volume, null);
   }
 
+  /** Whether its process has refused to give up unusable data that the cluster lacks. */
+  get keepsItsData(): boolean {
+    return this.#keptVolume !== null && this.#keptVolume === this.#volume;
+  }
+
   /** Kills the process, or cuts the power. */
   stop(): void {
+    this.#keptVolume = null;
     const [process, volume] = [this.#process, this.#volume];
     if (process === null || volume === null) return;
     const cutsPower = this.#world.random.chance(0.5);
@@ -137,7 +144,9 @@ export class SlipHost implements AskedHost {
     const former = await ownerOf(fileSystem);
     if (former !== null && loss === null) return former;
     process.answer = withoutMember(volume.setup.clusterId, former !== null);
-    const owner = await new PlaceSearch({ world, hosts, volume, life, former }).run();
+    const search = new PlaceSearch({ world, hosts, volume, life, former });
+    const owner = await search.run();
+    this.#keptVolume = search.hasMetOtherHistory ? volume : null;
     if (owner === null || former === null) return owner;
     trace.story(owner.name, `gives up its data, which is unusable (${loss}), and joins as a new member`);
     this.#watcher.replaces(volume, owner);
