@@ -3,7 +3,7 @@ import { hasStaleReport, standingStaleReports } from '@quorate/kv/internal';
 import type { StaleReport } from '@quorate/protocol';
 import { formatDate } from '@quorate/protocol/internal';
 import type { Driver } from '../driver/driver.ts';
-import type { OwnHistory } from '../identity/own-history.ts';
+import { appliedHistory, type OwnHistory } from '../identity/own-history.ts';
 import type { StaleAlarm } from '../integrity/stale-alarm.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import type { AppliedLog } from './applied-log.ts';
@@ -59,7 +59,7 @@ export class StaleCheck {
 
   /** Whether a member that is no confirmed leader may upload to its chain. */
   mayContinue({ id }: OwnChain): boolean {
-    return !this.isHolding && (this.witnessed.has(id.chain) || !this.#parts.alarm.isAvailable);
+    return !this.isHolding && (this.witnessed.has(id.chain) || !this.#applies);
   }
 
   ticked(): void {
@@ -77,8 +77,8 @@ export class StaleCheck {
 
   /** For a leader that has applied an entry of its term. It makes no request if the chain that it has `found` is witnessed. */
   async check(found: OwnChain | null, attempt: Attempt): Promise<Freshness> {
-    const { alarm, finder } = this.#parts;
-    const isSettled = !alarm.isAvailable || (found !== null && this.witnessed.has(found.id.chain));
+    const { finder } = this.#parts;
+    const isSettled = !this.#applies || (found !== null && this.witnessed.has(found.id.chain));
     const loss = isSettled ? null : await this.#findLoss(attempt);
     attempt.progressed();
     if (loss === null) {
@@ -90,6 +90,12 @@ export class StaleCheck {
     if (!hasStaleReport(this.#driver.store, id))
       this.#report = { id, memberId: 0n, description: this.#describe(loss) };
     return this.isHolding ? 'stale' : 'overruled';
+  }
+
+  /** Without a history id, another chain may be that of an earlier bootstrap, which proves no loss. */
+  get #applies(): boolean {
+    const { store, options } = this.#driver;
+    return this.#parts.alarm.isAvailable && appliedHistory(store, options.clusterId) !== null;
   }
 
   /** The newest chain with writes that the cluster lacks, unless the cluster has gone on in a chain of its own after that began. */
