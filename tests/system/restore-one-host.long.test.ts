@@ -93,12 +93,12 @@ test('a backup that was not mounted at the first start stops the service, until 
     await guide.succeeds(`mkdir -p ${bucket} && cp -r ${bucket}.unmounted/* ${bucket}`);
     await member.prints(/alarm STALE: .* began empty/);
     const { code, stdout } = await guide.run('quorate doctor');
-    assert.match(stdout, /^backup +default +FAILED .*began empty/m);
+    assert.match(stdout, /^alarms +FAILED +alarm STALE: .*began empty/m);
     assert.equal(code, 1);
     assert.notEqual((await guide.run('quorate put color red')).code, 0);
     await guide.succeeds('quorate alarm disarm');
     await guide.succeeds('quorate put color red');
-    assert.doesNotMatch((await guide.run('quorate doctor')).stdout, /^backup .*began empty/m);
+    assert.doesNotMatch((await guide.run('quorate doctor')).stdout, /began empty/);
   }
   await using member = serve('--start-empty');
   await member.prints(/ready to serve/);
