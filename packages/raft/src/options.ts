@@ -31,7 +31,7 @@ export type RaftOptions = {
    * have them. The core asks for older ones with `logReads`. Default 8 MiB.
    */
   readonly logCacheMaxBytes: number;
-  /** The most reads that wait for an index, including forwarded ones. Default 65,536. */
+  /** The most reads that wait for an index, including forwarded ones, which leave room for one other. Default 65,536. */
   readonly pendingReadsMax: number;
   /** Returns a random integer in [0, bound). */
   readonly random: (bound: number) => number;

@@ -172,6 +172,20 @@ describe("a follower's read at the leader", () => {
     ]);
   });
 
+  test('leaves room for one read of the leader, and for no more', () => {
+    const refusedOf = (readers: number[]) => {
+      const member = SoloMember.inCluster(3, [], { pendingReadsMax: 2 });
+      member.leadUnopposed();
+      for (const [id, from] of readers.entries()) {
+        if (from === 1) member.give({ type: 'read', id });
+        else member.receive(from, { type: 'forwarded-read', term: member.term, id });
+      }
+      return [...member.sentTo(3, 'forwarded-read-refused'), ...member.readsRefused].map(({ id }) => id);
+    };
+    assert.deepEqual(refusedOf([3, 3, 1]), [1]);
+    assert.deepEqual(refusedOf([1, 3, 1]), [2]);
+  });
+
   test('is refused by a member that does not lead, and by one that stops leading', () => {
     const member = SoloMember.inCluster(3);
     member.receive(3, { type: 'forwarded-read', term: member.term, id: 1 });

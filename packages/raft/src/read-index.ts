@@ -160,12 +160,19 @@ export function refuseLeaderReads(step: Step, leader: LeaderState): void {
 
 function enqueueRead(step: Step, leader: LeaderState, read: PendingRead): boolean {
   const { rounds } = leader;
-  if (rounds.pendingReads >= step.options.pendingReadsMax) {
+  if (!hasRoom(rounds, read, step.options.pendingReadsMax)) {
     return false;
   }
   rounds.pendingReads += 1;
   rounds.waiting.push(read);
   return true;
+}
+
+/** Forwarded reads leave room for one read of the leader itself, which they would otherwise keep out for good. */
+function hasRoom({ pendingReads, waiting, batches }: Rounds, read: PendingRead, max: number): boolean {
+  if (pendingReads !== max - 1 || max === 1) return pendingReads < max;
+  const isOwn = ({ from }: PendingRead): boolean => from === null;
+  return isOwn(read) || waiting.some(isOwn) || batches.some(({ reads }) => reads.some(isOwn));
 }
 
 function answerReads(step: Step, rounds: Rounds, reads: readonly PendingRead[], index: LogIndex): void {
