@@ -1,4 +1,4 @@
-import type { MonotonicMs } from '@quorate/raft';
+import type { MemberId, MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import { PeerCallError } from '../peers/peer-call.ts';
@@ -11,6 +11,8 @@ const suspensionMinMs = 2_000;
 const uptimeKeptMs = 60_000;
 /** A host whose date has moved by more against its monotonic clock has had its clock set. */
 const steadyMs = 10;
+/** How often one measurement repeats its pings. More would use up the calls that may wait for a hung peer. */
+const retriesMax = 10;
 
 /** What to add to a monotonic time to get its date: at least `lowMs`, and at most `highMs`. They are usually the same. */
 export type DateOffsets = { readonly lowMs: number; readonly highMs: number };
@@ -36,6 +38,8 @@ export class ClusterDate implements Feature {
   readonly #driver: Driver;
   #last: Measurement | null = null;
   #asking: Promise<Measurement | null> | null = null;
+  /** Pings the voters that have not answered the measurement under way. */
+  #retry: (() => void) | null = null;
   #ownMs = 0;
   /** This host's uptime minus its monotonic clock, and when that was read. */
   #uptimeLeadMs: number | null = null;
@@ -79,6 +83,7 @@ export class ClusterDate implements Feature {
   }
 
   ticked(): void {
+    this.#retry?.();
     if (this.#readClocks() - this.#uptimeReadMs < uptimeKeptMs) return;
     this.#uptimeLeadMs = null;
     this.#readClocks();
@@ -109,24 +114,31 @@ export class ClusterDate implements Feature {
     const driver = this.#driver;
     const { clock, memberId } = driver;
     const { voters } = driver.core.configuration;
-    const sentMs = clock.monotonicMs();
     const suspendedMs = this.#suspendedMs;
-    const call = { deadlineMs: sentMs + driver.electionTimeoutMs };
-    const answers: Answer[] = [];
-    const agreed = Promise.withResolvers<void>();
-    const asked = voters.map(async (id) => {
+    const call = { deadlineMs: clock.monotonicMs() + driver.electionTimeoutMs };
+    const answers = new Map<MemberId, Answer>();
+    const decided = Promise.withResolvers<void>();
+    const ping = async (id: MemberId): Promise<void> => {
       try {
+        const sentMs = clock.monotonicMs();
         const wallMs = id === memberId ? null : (await driver.callPeer(id, { type: 'ping' }, call)).wallMs;
-        answers.push({ wallMs, sentMs, receivedMs: clock.monotonicMs() });
+        answers.set(id, { wallMs, sentMs, receivedMs: clock.monotonicMs() });
         // If a majority has this member's date, no further answer changes the median.
-        const sofar = this.#judge(answers, voters.length);
-        if (sofar !== null && sofar.lowMs === sofar.ownMs && sofar.highMs === sofar.ownMs) agreed.resolve();
+        const sofar = this.#judge(answers.values(), voters.length);
+        const isOwn = sofar !== null && sofar.lowMs === sofar.ownMs && sofar.highMs === sofar.ownMs;
+        if (isOwn || answers.size === voters.length) decided.resolve();
       } catch (error) {
         if (!(error instanceof PeerCallError) && !driver.isStopped) driver.fail(error);
       }
-    });
-    await Promise.race([agreed.promise, Promise.all(asked)]);
-    const measurement = this.#judge(answers, voters.length);
+    };
+    // A new leader times no lease without the date, so a lost ping must cost a tick and not the election timeout.
+    let retries = 0;
+    this.#retry = (): void => {
+      if (retries++ < retriesMax) for (const id of voters) if (!answers.has(id)) void ping(id);
+    };
+    await Promise.race([decided.promise, Promise.all(voters.map(ping))]);
+    this.#retry = null;
+    const measurement = this.#judge(answers.values(), voters.length);
     // An answer from before a suspension would look like a clock that is behind.
     if (measurement?.suspendedMs !== suspendedMs) return null;
     this.#last = measurement;
@@ -134,10 +146,10 @@ export class ClusterDate implements Feature {
   }
 
   /** A majority of all voters has reached the low date, and a majority has not passed the high one. */
-  #judge(answers: readonly Answer[], voters: number): Measurement | null {
+  #judge(answers: Iterable<Answer>, voters: number): Measurement | null {
     const atMs = this.#readClocks();
     const ownMs = this.#ownMs;
-    const offsets = answers.map((answer) => offsetOf(answer, ownMs)).sort((a, b) => a - b);
+    const offsets = Array.from(answers, (answer) => offsetOf(answer, ownMs)).sort((a, b) => a - b);
     const majority = Math.floor(voters / 2) + 1;
     const [lowMs, highMs] = [offsets.at(-majority), offsets.at(majority - 1)];
     if (lowMs === undefined || highMs === undefined) return null;
