@@ -24,6 +24,7 @@ export class OperationMessage {
   #bytes = 0;
   /** The shortest of the message. */
   #timeoutMs = Infinity;
+  #longestMs = 0;
   #session = 0n;
   #firstIncomplete = 0;
 
@@ -37,8 +38,9 @@ export class OperationMessage {
     if (operation === OperationMethod.PUT_MANY) return false;
     const isFull = this.#operations.length >= operationsMax || this.#bytes + body.length > requestsMaxBytes;
     const isOfOtherSession = stamp !== null && this.#session !== 0n && stamp.session !== this.#session;
-    // The server gives all operations of a message the same time.
-    const hasOtherTime = timeoutMs > 2 * this.#timeoutMs || timeoutMs < this.#timeoutMs / 2;
+    // The server gives all operations of a message the shortest time. A write that it gives up early is retried, and
+    // then takes a second entry in the log.
+    const hasOtherTime = timeoutMs > 2 * this.#timeoutMs || timeoutMs < this.#longestMs / 2;
     return !isFull && !isOfOtherSession && !hasOtherTime;
   }
 
@@ -47,6 +49,7 @@ export class OperationMessage {
     this.#operations.push({ id, method, request, sequence, nonce, predecessors });
     this.#bytes += request.length + sequenceMaxBytes * (predecessors?.sequences.length ?? 0);
     this.#timeoutMs = Math.min(this.#timeoutMs, timeoutMs);
+    this.#longestMs = Math.max(this.#longestMs, timeoutMs);
     if (stamp !== null) ({ session: this.#session, firstIncomplete: this.#firstIncomplete } = stamp);
   }
 
