@@ -30,7 +30,7 @@ import { type RegisterOptions, KeptRegistration, type Registration } from './coo
 import { type Leader, Leadership, observeLeaders, toLeader } from './coordination/election.ts';
 import { Jobs } from './jobs/jobs.ts';
 import type { KeyValue } from './keys/key-value.ts';
-import { Lease, type LeaseOptions, type LeaseStatus, renewLease } from './keys/lease.ts';
+import { Lease, type LeaseOptions, type LeaseStatus, renewIfLate, renewLease } from './keys/lease.ts';
 import { createLease, readLeaseStatus } from './keys/lease-calls.ts';
 import { Lock, tryLock, type TryLockOptions } from './coordination/lock.ts';
 import { type HolderOptions, type LockedWork, runLocked } from './coordination/locked-work.ts';
@@ -353,7 +353,8 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
     const { id, ttlSeconds } = await this.createLease(options);
     // A lease has no keys, and can still be revoked when its namespace is closed.
     const { root, scope } = this.#caller;
-    const lease = new Lease(root, { id, ttlSeconds, askedMs }, (ended) => scope.delete(ended));
+    const grant = await renewIfLate(root, { id, ttlSeconds, askedMs }, options);
+    const lease = new Lease(root, grant, (ended) => scope.delete(ended));
     scope.add(lease);
     return lease;
   }

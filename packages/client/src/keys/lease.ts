@@ -1,6 +1,7 @@
 import { type LeaseKeepAliveResponse, leaseService } from '@quorate/protocol/internal';
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import { timeLimitOf } from '../calls/prepared-call.ts';
 import type { Clock } from '../clock.ts';
 import { integer } from '../client-options.ts';
 import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
@@ -33,6 +34,9 @@ export type LeaseStatus = {
    */
   readonly forKeys?: boolean;
 };
+
+/** The lease lasts for at least `ttlSeconds` from `askedMs`, when its grant or renewal was requested. */
+type Grant = { readonly id: bigint; readonly ttlSeconds: number; readonly askedMs: number };
 
 /** A lease is renewed after this part of its TTL. */
 const renewalPart = 1 / 3;
@@ -86,7 +90,7 @@ export class Lease implements AsyncDisposable {
     this.#onEnd = () => onEnd(this);
     this.#generation = caller.sender.cluster.generation;
     this.#safeUntilMs = granted.askedMs + this.#ttlMs;
-    inBackground('lease', () => this.#schedule(this.#ttlMs * renewalPart));
+    inBackground('lease', () => this.#scheduleAfter(granted.askedMs));
   }
 
   /** How long the lease certainly lasts without another renewal, in milliseconds. */
@@ -122,6 +126,11 @@ export class Lease implements AsyncDisposable {
     return this.ttlSeconds * 1000;
   }
 
+  /** The TTL counts from the request, so the pause does too. After a slow answer, a whole pause could outlast the lease. */
+  #scheduleAfter(askedMs: number): void {
+    this.#schedule(this.#ttlMs * renewalPart - (this.#clock.nowMs() - askedMs));
+  }
+
   #schedule(delayMs: number): void {
     // Never wait beyond the end of the lease, so that `lost` is aborted in time.
     const waitMs = Math.max(0, Math.min(delayMs, this.safeForMs, pauseMaxMs));
@@ -147,7 +156,7 @@ export class Lease implements AsyncDisposable {
       } else {
         this.#failure = null;
         this.#safeUntilMs = askedMs + TTL * 1000;
-        this.#schedule(this.#ttlMs * renewalPart);
+        this.#scheduleAfter(askedMs);
       }
     } catch (error) {
       // The last attempt has only the rest of the TTL, so its timeout must not hide the error before it.
@@ -163,6 +172,26 @@ export class Lease implements AsyncDisposable {
     asProgram(() => this.#ended.abort(reason));
     this.#onEnd();
   }
+}
+
+/**
+ * Renews a lease whose grant has used up most of its TTL, within the rest of the call's time. Never rejects.
+ *
+ * The cluster counts the TTL only from the commit, so it probably still has the lease. To give it up would cost more writes,
+ * which slow down the next grant. Nobody relies on the lease yet, so this renewal may end after the TTL.
+ */
+export async function renewIfLate(caller: Caller, grant: Grant, options: CallOptions): Promise<Grant> {
+  const askedMs = caller.settings.clock.nowMs();
+  const tookMs = askedMs - grant.askedMs;
+  const ttlMs = grant.ttlSeconds * 1000;
+  const timeoutMs = Math.floor(Math.min(ttlMs, timeLimitOf(options, caller.settings).timeoutMs - tookMs));
+  if (ttlMs - tookMs > ttlMs * renewalPart || timeoutMs < 1) return grant;
+  const { generation } = caller.sender.cluster;
+  const renewal = await renewLease(caller, grant.id, { ...options, timeoutMs }).catch(() => null);
+  // In a restored cluster the id may be that of another lease, so no time is left.
+  if (caller.sender.cluster.generation !== generation) return { ...grant, askedMs: -Infinity };
+  // The grant itself has succeeded, so a loss is for `Lease.lost` to report.
+  return renewal === null || renewal.TTL === 0 ? grant : { ...grant, askedMs };
 }
 
 /** Renews a lease once. The response has its TTL in seconds, or 0 if there is no such lease. */

@@ -11,6 +11,8 @@ const ttlSeconds = 6;
 /** A cluster with one lease. Its clock advances when the keeper pauses. */
 class Outages {
   readonly stop = new AbortController();
+  /** How long the answer to a renewal travels. */
+  answerMs = 0;
   /** Tells whether renewals fail at a time, in seconds. */
   readonly #isOut: (atSeconds: number) => boolean;
   readonly #endSeconds: number;
@@ -43,6 +45,7 @@ class Outages {
   async #renew(): Promise<number> {
     const atSeconds = this.#nowMs / 1000;
     if (this.#isOut(atSeconds)) throw new QuorateError('unavailable', 'connection refused');
+    this.#nowMs += this.answerMs;
     if (atSeconds >= 10) this.stop.abort();
     return Promise.resolve(atSeconds >= this.#endSeconds ? 0 : ttlSeconds);
   }
@@ -57,6 +60,12 @@ test('a lease is renewed after each third of its TTL, until the signal is aborte
     error: null,
   });
   assert.equal((await new Outages(() => false).keep(true)).stdout, kept);
+});
+
+test('the wait for an answer is part of the pause between two renewals', async () => {
+  const cluster = new Outages(() => false);
+  cluster.answerMs = 2_500;
+  assert.equal((await cluster.keep()).stdout, kept.repeat(5), 'each follows the answer to the one before');
 });
 
 test('a lease survives a short outage, which is reported once', async () => {

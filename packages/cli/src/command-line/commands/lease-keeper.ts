@@ -46,7 +46,9 @@ export class LeaseKeeper {
       await write(output.stdout, `${this.#name} keepalived with TTL(${renewed.ttlSeconds})\n`);
       if (once) return;
       this.#last = renewed;
-      await this.#time.pause((renewed.ttlSeconds * 1000) / 3, signal);
+      // The TTL counts from the request. After a slow answer, a whole pause could outlast the lease.
+      const dueMs = renewed.sentMs + (renewed.ttlSeconds * 1000) / 3;
+      await this.#time.pause(Math.max(0, dueMs - this.#time.nowMs()), signal);
     }
   }
 
