@@ -35,6 +35,10 @@ export type RaftOptions = {
   readonly pendingReadsMax: number;
   /** Returns a random integer in [0, bound). */
   readonly random: (bound: number) => number;
+};
+
+/** An option that only Quorate's own members give. */
+export type TermStartOption = {
   /** The command with which a new leader begins its term at this index, or null for a no-op. Default: always a no-op. */
   readonly firstCommand?: (term: Term, index: LogIndex) => Uint8Array | null;
 };

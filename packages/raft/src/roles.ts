@@ -5,6 +5,7 @@ import { type MemberId, offsetIndex, type Term } from './identifiers.ts';
 import { createLease, renewPromise } from './lease.ts';
 import { dataBytes } from './log.ts';
 import { appendEntries, syncPeers } from './log-changes.ts';
+import type { RaftOptions, TermStartOption } from './options.ts';
 import { createRounds, refuseLeaderReads, startRound } from './read-index.ts';
 import type { LeaderState, RoleState } from './state.ts';
 import { emit, type Step } from './step.ts';
@@ -70,7 +71,8 @@ export function becomeLeader(step: Step, reason: string): void {
   assert(state.role.kind === 'candidate', 'only a candidate is elected');
   const termStart = offsetIndex(state.log.lastIndex, 1);
   const position = { term: state.term, index: termStart };
-  const data = step.options.firstCommand?.(state.term, termStart) ?? null;
+  const options: RaftOptions & TermStartOption = step.options;
+  const data = options.firstCommand?.(state.term, termStart) ?? null;
   const first: Entry =
     data === null ? { kind: 'no-op', ...position } : { kind: 'command', ...position, data };
   const leader: LeaderState = {

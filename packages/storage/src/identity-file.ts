@@ -33,6 +33,10 @@ export type Identity = {
   readonly tokenHash?: bigint;
   /** Set once a peer has shown that the log had this entry, and has lost it. The member must not run again. */
   readonly lostIndex?: LogIndex;
+};
+
+/** An identity with the fields that are not public. */
+export type StoredIdentity = Identity & {
   /** With `lostIndex`, from format 6 on: the last committed entry that the log still had, and the id of its term, or 0n. */
   readonly keptEntry?: { readonly index: number; readonly termId: bigint };
 };
@@ -57,7 +61,7 @@ export const commonFormatVersion = 2;
 
 /** The content of the identity file. */
 export type IdentityFile = {
-  readonly identity: Identity;
+  readonly identity: StoredIdentity;
   readonly formatVersion: number;
 };
 
@@ -191,7 +195,7 @@ function parseHistory(value: unknown, path: string): NonNullable<Identity['histo
   return { id: parseId(id, 'history', path), index: parseIndex(index, 'history', path) };
 }
 
-function parseKeptEntry(value: unknown, path: string): NonNullable<Identity['keptEntry']> {
+function parseKeptEntry(value: unknown, path: string): NonNullable<StoredIdentity['keptEntry']> {
   const { index, termId } = (value ?? {}) as Record<string, unknown>;
   return {
     index: parseIndex(index, 'keptEntry', path),

@@ -1,5 +1,5 @@
 // `@quorate/storage/internal`: for the other packages of Quorate. It can change in any release.
-export { formatVersionMax } from './identity-file.ts';
+export { formatVersionMax, type StoredIdentity } from './identity-file.ts';
 export { collectPassedDataWith } from './young-garbage.ts';
 export { diskErrorCode } from './storage-error.ts';
 export { crc32 } from 'node:zlib';

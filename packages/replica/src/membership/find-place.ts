@@ -9,6 +9,7 @@ import {
   toLogIndex,
 } from '@quorate/raft';
 import type { Identity } from '@quorate/storage';
+import type { StoredIdentity } from '@quorate/storage/internal';
 import { areOfOtherHistories, claimOf, type HistoryClaim } from '../identity/history-claim.ts';
 import { termIdAt } from '../identity/lineage.ts';
 import type { Peer } from '../peers/peer-transport.ts';
@@ -62,7 +63,7 @@ export type Seeker = {
   /** Its ids as a founding member. Null if it must not found a cluster. */
   readonly founder: Ids | null;
   /** The owner of its unusable data, if that is known. */
-  readonly former: (Ids & Partial<Identity>) | null;
+  readonly former: (Ids & Partial<StoredIdentity>) | null;
   /** The hash of the token that it was given. Default: it was given none, and joins a cluster with any token. */
   readonly tokenHash?: bigint | undefined;
   /** Whether it cannot ask to be added, so that somebody else has added it, maybe with its name. Default false. */
@@ -356,7 +357,7 @@ function findOtherHistory(running: readonly Running[], former: Seeker['former'])
 /** A disk that was set back is an old copy of one branch of its history, and may have writes that another branch lacks. */
 function findOtherBranch(
   claims: readonly { readonly url: string; readonly history: HistoryClaim }[],
-  { index, termId }: NonNullable<Identity['keptEntry']>,
+  { index, termId }: NonNullable<StoredIdentity['keptEntry']>,
 ): Place | null {
   const judge = claims.find(({ history }) => history.durableCommit >= index);
   if (judge === undefined)

@@ -11,6 +11,7 @@ import {
   StorageError,
   WriteAheadLog,
 } from '@quorate/storage';
+import type { StoredIdentity } from '@quorate/storage/internal';
 import { ConfigurationError, MalformedValue } from '../../configuration/configuration-error.ts';
 import { parseAdvertisedUrl } from '../../configuration/network-address.ts';
 
@@ -70,7 +71,7 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
         lostIndex: _lostIndex,
         keptEntry: _keptEntry,
         ...identity
-      } = directory.identity;
+      }: StoredIdentity = directory.identity;
       const origin = { sourceId: identity.clusterId, sourceRevision: 0, startRevision: 0, replaces: [] };
       const lastStart = { wasForced: false, wasListedAlone: false };
       // The new origin must not hide that the log does not have the first state.
