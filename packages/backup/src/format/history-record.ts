@@ -13,6 +13,15 @@ export function historyRecordName({ clusterId, chain, historyId }: HistoryRecord
   return `${historiesPrefix(clusterId)}${chain}-${historyId.toString(16).padStart(16, '0')}.history`;
 }
 
+/** The record that a leader which compares its cluster with the backup has uploaded to a chain. */
+export function checkedRecordName({ clusterId, chain }: ChainId): string {
+  return `${historiesPrefix(clusterId)}${chain}.checked`;
+}
+
+export function isCheckedRecord(name: string): boolean {
+  return /^[0-9a-f]{16}\/histories\/\d{8}T\d{9}Z-[0-9a-f]{8}\.checked$/.test(name);
+}
+
 /** Returns null for a name that `historyRecordName` does not make. */
 export function parseHistoryRecord(name: string): HistoryRecord | null {
   const [, cluster, chain, history] = pattern.exec(name) ?? [];

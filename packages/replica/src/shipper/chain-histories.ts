@@ -1,12 +1,15 @@
 import {
+  checkedRecordName,
   historiesPrefix,
   type HistoryRecord,
   historyRecordName,
   parseHistoryRecord,
 } from '@quorate/backup/internal';
+import { versionOfKind } from '@quorate/kv/internal';
 import type { Driver } from '../driver/driver.ts';
 import { appliedHistory } from '../identity/own-history.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
+import { defaultVersionPolicy } from '../options/version-policy.ts';
 import { type Attempt, withProgress } from './job.ts';
 
 /** Keeps the records that say which history each chain of this cluster id holds (FORMAT.md of the backup, "Histories"). */
@@ -14,7 +17,7 @@ export class ChainHistories {
   readonly #driver: Driver;
   readonly #options: BackupOptions;
   /** As of the last listing, with this member's changes since. */
-  #records: readonly HistoryRecord[] = [];
+  #names = new Set<string>();
 
   constructor(driver: Driver, options: BackupOptions) {
     this.#driver = driver;
@@ -23,52 +26,62 @@ export class ChainHistories {
 
   async refresh(attempt: Attempt): Promise<void> {
     const prefix = historiesPrefix(this.#driver.options.clusterId);
-    const records: HistoryRecord[] = [];
+    const names = new Set<string>();
     for await (const { name } of withProgress(
       this.#options.bucket.list(prefix, {}, attempt.signal),
       attempt,
     )) {
-      const record = parseHistoryRecord(name);
-      if (record !== null) records.push(record);
+      names.add(name);
     }
-    this.#records = records;
+    this.#names = names;
   }
 
   /** Whether a chain has an id that this member has not. For a member that lags, that may change. */
   isOfOther(chain: string): boolean {
     const ownId = this.#ownId;
-    return this.#records.some((record) => record.chain === chain && record.historyId !== ownId);
+    return this.#recordsOf(chain).some(({ historyId }) => historyId !== ownId);
   }
 
-  /** Whether this member has an id, and does not know that the chain says it. */
+  /** Whether this member has an id, and does not know that the chain has all records that this member would write. */
   isUnrecorded(chain: string): boolean {
-    const ownId = this.#ownId;
-    if (ownId === undefined) return false;
-    return !this.#records.some((record) => record.chain === chain && record.historyId === ownId);
+    return this.#missing(chain).length > 0;
   }
 
   /** Lets a chain say this member's id, unless it says another. */
   async record(chain: string, attempt: Attempt): Promise<void> {
-    const historyId = this.#ownId;
-    if (historyId === undefined || !this.isUnrecorded(chain)) return;
+    if (!this.isUnrecorded(chain)) return;
     // A copy from before the raise has proved the same chain, and may have got its id first.
     await this.refresh(attempt);
-    if (this.isOfOther(chain) || !this.isUnrecorded(chain)) return;
+    if (this.isOfOther(chain)) return;
     const { bucket, sealer } = this.#options;
-    const record = { clusterId: this.#driver.options.clusterId, chain, historyId };
-    const name = historyRecordName(record);
-    await bucket.create(name, sealer.seal(name, new Uint8Array(0)), attempt.signal);
-    attempt.progressed();
-    this.#records = [...this.#records, record];
+    for (const name of this.#missing(chain)) {
+      await bucket.create(name, sealer.seal(name, new Uint8Array(0)), attempt.signal);
+      attempt.progressed();
+      this.#names.add(name);
+    }
   }
 
-  /** Removes the record of a chain whose objects are gone. */
+  /** Removes the records of a chain whose objects are gone. */
   async remove(chain: string, attempt: Attempt): Promise<void> {
-    for (const record of this.#records.filter((each) => each.chain === chain)) {
+    const checked = checkedRecordName({ clusterId: this.#driver.options.clusterId, chain });
+    for (const name of [checked, ...this.#recordsOf(chain).map(historyRecordName)]) {
       attempt.progressed();
-      await this.#options.bucket.remove(historyRecordName(record), attempt.signal);
+      if (this.#names.has(name)) await this.#options.bucket.remove(name, attempt.signal);
+      this.#names.delete(name);
     }
-    this.#records = this.#records.filter((each) => each.chain !== chain);
+  }
+
+  #recordsOf(chain: string): HistoryRecord[] {
+    return [...this.#names].flatMap((name) => (name.includes(chain) ? (parseHistoryRecord(name) ?? []) : []));
+  }
+
+  #missing(chain: string): string[] {
+    const historyId = this.#ownId;
+    if (historyId === undefined) return [];
+    const { clusterId, versionPolicy = defaultVersionPolicy } = this.#driver.options;
+    const names = [historyRecordName({ clusterId, chain, historyId })];
+    if (versionPolicy.max >= versionOfKind.reportStale) names.push(checkedRecordName({ clusterId, chain }));
+    return names.filter((name) => !this.#names.has(name));
   }
 
   get #ownId(): bigint | undefined {

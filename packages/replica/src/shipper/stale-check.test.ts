@@ -199,6 +199,28 @@ test('a copy from before the raise to version 6 is raised at once, so that it ca
   assert.deepEqual([member.clusterVersion.current, member.isIsolated], [6, true]);
 });
 
+for (const [where, key] of [
+  ['its chain', 0],
+  ['a later chain', 1],
+]) {
+  test(`an idle cluster is upgraded after a clone of the earlier release has written to ${where}`, async () => {
+    let max = 5;
+    const options = { members: 1, versionPolicy: () => ({ max }) };
+    await using cluster = await raised(options);
+    await using clone = await copyOf(cluster, { ...options, differs: () => ({ sealer: plainSealer(key) }) });
+    await runOn(clone, async () => write(clone, 20));
+    max = 6;
+    await start(cluster, clone);
+    await cluster.clock.advance(12_000);
+    assert.deepEqual([cluster.member(1).clusterVersion.current, isStopped(cluster)], [5, false]);
+    await cluster.clock.finish(cluster.member(1).clusterVersion.raise({ deadlineMs: Infinity }));
+    await cluster.close();
+    await start(cluster);
+    await write(cluster, 1);
+    assert(!isStopped(cluster));
+  });
+}
+
 test('a cluster serves on while a clone writes into its chain and begins a later one', async () => {
   await using cluster = await raised();
   await using clone = await copyOf(cluster);

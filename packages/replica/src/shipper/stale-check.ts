@@ -105,6 +105,7 @@ export class StaleCheck {
     const listed = await listChains(this.#options.bucket, clusterId, attempt);
     if (listed.length === 0 || listed.some((chain) => this.witnessed.has(chain))) return null;
     await histories.refresh(attempt);
+    // A chain of releases up to 0.4.0 is unrecorded too. They let a clone share the backup, and an upgrade must not stop for that.
     const chains = listed.filter((chain) => !histories.isOfOther(chain) && !histories.isUnrecorded(chain));
     let loss: Loss | null = null;
     for (const chain of chains.slice(-examinedMax).toReversed()) {

@@ -1,5 +1,6 @@
 import {
   type BackupObject,
+  isCheckedRecord,
   parseHistoryRecord,
   parseObjectName,
   replaces,
@@ -81,7 +82,7 @@ export function checkRemovals(
 ): Violation | null {
   const objects = new Map<string, BackupObject>();
   for (const { atUs, name, bytes } of changes) {
-    if (parseHistoryRecord(name) !== null) continue;
+    if (parseHistoryRecord(name) !== null || isCheckedRecord(name)) continue;
     const object = parseObjectName(name);
     if (object === null)
       return { property: 'backup-names', explanation: `${name} is not the name of a backup` };
