@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { cp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { clusterVersionMax } from '@quorate/kv/internal';
 import { quorate, quorateArguments } from './harness/command.ts';
 import { eventually, rejectsWithCode } from './harness/eventually.ts';
@@ -13,6 +13,7 @@ import { addMember } from './harness/new-member.ts';
 import { rawGrpcCall } from './harness/raw-grpc.ts';
 import { UpgradeLoad } from './harness/release-load.ts';
 import { earlierReleases, missingRelease, Release } from './harness/releases.ts';
+import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { TestCluster } from './harness/test-cluster.ts';
 
 type Command = MemberProcess['command'];
@@ -53,7 +54,8 @@ for (const { commit, version } of earlierReleases) {
     await load.progress();
     context.diagnostic(`${await load.finish()} writes`);
     assert.deepEqual(await cluster.client.alarms(), []);
-    for (const member of cluster.members) assert.doesNotMatch(member.output(), /CORRUPT|differ between/);
+    for (const member of cluster.members)
+      assert.doesNotMatch(member.output(), /CORRUPT|STALE|differ between/);
 
     await replace(cluster, cluster.member(0), serving);
     await useSessionsAndUsers(cluster);
@@ -62,6 +64,45 @@ for (const { commit, version } of earlierReleases) {
     if (isShort && version === 2) return;
     await refuseMembers(cluster, learner, old, version);
     await refuseData(cluster, old, version);
+  });
+}
+
+// Members keep their log for the backup, so these clusters do not need the snapshots that those above exchange.
+for (const { commit } of earlierReleases.filter(({ version }) => version >= 3)) {
+  test(`the continuous backup of ${commit} goes on through an upgrade`, {
+    skip: missingRelease(commit),
+  }, async () => {
+    const old = await Release.of(commit);
+    await using bucket = await TemporaryDirectory.create();
+    const url = pathToFileURL(bucket.path).href;
+    await using cluster = await TestCluster.prepare({ flags: [`--backup-url=${url}`] });
+    for (const member of cluster.members) member.command = old.command;
+    await cluster.startAll();
+    await eventually('the old release has uploaded a snapshot', () =>
+      assert(globSync(`${bucket.path}/**/*.snapshot`).length > 0),
+    );
+    await using load = new UpgradeLoad(cluster);
+    // A leader uploads when it stops, so the two releases continue each other's segments.
+    const steps = [
+      [0, serving],
+      [1, serving],
+      [0, old.command],
+      [0, serving],
+      [2, serving],
+    ] as const;
+    for (const [index, command] of steps) {
+      await lead(cluster, cluster.member(index));
+      await load.progress();
+      await replace(cluster, cluster.member(index), command);
+    }
+    const raised = await quorate(['cluster-version', 'raise', '--timeout=2m'], {
+      environment: cluster.environment(),
+    });
+    assert.equal(raised.code, 0, raised.stderr);
+    await load.progress();
+    await load.finish();
+    await checkBackup(cluster, url);
+    assert.deepEqual(await cluster.client.alarms(), []);
   });
 }
 
@@ -180,6 +221,26 @@ async function raiseWithLearner(cluster: TestCluster, old: Release): Promise<Mem
   await rm(dataDirectory, { recursive: true });
   await rename(`${dataDirectory}.before`, dataDirectory);
   return learner;
+}
+
+/** The backup is whole on both sides of the raise, and a member that is restored from it has every write. */
+async function checkBackup(cluster: TestCluster, url: string): Promise<void> {
+  const keysOf = async ({ client }: TestCluster): Promise<Set<string>> =>
+    new Set(await Array.fromAsync(client.range({ prefix: 'load/' }), (entry) => entry.keyText()));
+  const keys = await keysOf(cluster);
+  const { revision } = await cluster.client.put('backed-up', 'value');
+  await using restored = await TestCluster.prepare({ members: 1 });
+  const { name, peerUrl, plan } = restored.member(0);
+  const own = [`--name=${name}`, `--data-dir=${plan.dataDirectory}`, `--initial-cluster=${name}=${peerUrl}`];
+  await eventually('the backup has the last write', async () => {
+    const { code, stderr } = await quorate(['backup', 'restore', url, `--revision=${revision}`, ...own]);
+    assert.equal(code, 0, stderr);
+  });
+  restored.member(0).start();
+  await restored.leader();
+  assert.deepEqual([...keys.difference(await keysOf(restored))], []);
+  const verified = await quorate(['backup', 'verify', url]);
+  assert.equal(verified.code, 0, verified.stdout + verified.stderr);
 }
 
 async function useSessionsAndUsers(cluster: TestCluster): Promise<void> {
