@@ -32,16 +32,43 @@ function encodeText(text: string): Uint8Array {
   return bytes;
 }
 
-/** The same memory as a Buffer. Results have Buffers, whose `toString` gives text, however the answer has travelled. */
-export function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+/**
+ * A Buffer whose `slice` copies, like that of a Uint8Array. Programs treat the bytes of embedded members and of live entries as
+ * either. Node.js does not let a class extend Buffer, so the prototypes are linked here.
+ */
+class CopyingBuffer extends Uint8Array<ArrayBufferLike> {
+  static {
+    Object.setPrototypeOf(CopyingBuffer.prototype, Buffer.prototype);
+    // Deep comparisons and serializers recognize a Buffer by its constructor.
+    Reflect.deleteProperty(CopyingBuffer.prototype, 'constructor');
+  }
+
+  override slice(start?: number, end?: number): Buffer<ArrayBuffer> {
+    return copyOf(this.subarray(start, end));
+  }
+
+  override subarray(start = 0, end: number = this.length): Uint8Array {
+    const from = toOffset(start, this.length);
+    const length = Math.max(0, toOffset(end, this.length) - from);
+    return new CopyingBuffer(this.buffer, this.byteOffset + from, length);
+  }
 }
 
-/** A copy that keeps no other bytes in memory. */
-export function copyOf(bytes: Uint8Array): Buffer {
-  const copy = Buffer.allocUnsafeSlow(bytes.length);
-  copy.set(bytes);
-  return copy;
+function toOffset(index: number, length: number): number {
+  const whole = Math.trunc(index) || 0;
+  return whole < 0 ? Math.max(0, length + whole) : Math.min(whole, length);
+}
+
+/** The same memory as a Buffer, whose `toString` gives text. Its `slice` copies if that of `bytes` does. */
+export function asBuffer(bytes: Uint8Array): Buffer {
+  return Buffer.isBuffer(bytes)
+    ? bytes
+    : (new CopyingBuffer(bytes.buffer, bytes.byteOffset, bytes.length) as Buffer);
+}
+
+/** A copy that keeps no other bytes in memory. Its `slice` copies too. */
+export function copyOf(bytes: Uint8Array): Buffer<ArrayBuffer> {
+  return asBuffer(new Uint8Array(bytes)) as Buffer<ArrayBuffer>;
 }
 
 /** Decodes UTF-8; invalid sequences become U+FFFD, as in `Response.text()`. */

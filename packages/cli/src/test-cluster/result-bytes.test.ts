@@ -34,3 +34,35 @@ test('keys and values in results are Buffers, and changing them leaves the store
     await watch.close();
   });
 });
+
+test('a slice of a key or value is a copy of exactly its bytes', async () => {
+  await withTestCluster({ members: 1 }, async ({ client }) => {
+    await using watch = client.watch('mode');
+    await client.put('mode', 'blue');
+    await using live = await client.live('mode');
+    const event = (await watch.batches().next()).value?.events[0];
+    const batched = await Promise.all([client.get('mode'), client.get('mode')]);
+    const listed = await Array.fromAsync(client.range({ prefix: 'm' }));
+    for (const { key, value } of [
+      await client.get('mode'),
+      event.entry,
+      live.current,
+      ...batched,
+      ...listed,
+    ]) {
+      const slices = [
+        key.slice(),
+        value.slice(),
+        value.subarray(1).slice(),
+        value.slice(-3, -1),
+        value.slice(9, 2),
+      ];
+      assert.deepEqual(
+        slices.map(({ buffer }) => Buffer.from(buffer).toString()),
+        ['mode', 'blue', 'lue', 'lu', ''],
+      );
+      assert.equal(value.slice().fill('x').toString(), 'xxxx');
+      assert.deepEqual(value, Buffer.from('blue'));
+    }
+  });
+});

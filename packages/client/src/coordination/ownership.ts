@@ -1,5 +1,4 @@
-import { Buffer } from 'node:buffer';
-import { type Bytes, toBytes } from '../bytes.ts';
+import { asBuffer, type Bytes, toBytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { integer } from '../client-options.ts';
@@ -484,7 +483,7 @@ export function queuePrefix(name: Bytes): Uint8Array {
 }
 
 function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const joined = Buffer.alloc(first.length + second.length);
+  const joined = asBuffer(new Uint8Array(first.length + second.length));
   joined.set(first);
   joined.set(second, first.length);
   return joined;
