@@ -21,6 +21,10 @@ export class NamespaceWatches implements WatchSource, WatcherOwner {
     this.#pool = pool;
   }
 
+  get hasRoomForUnattended(): boolean {
+    return this.#pool.hasRoomForUnattended;
+  }
+
   watcherFor(request: WatchCreateRequest, patienceMs: number, seen: ClusterRevision): Watcher {
     return new NamespaceWatcher(this, wholeWatch(this.caller.prefix, request), patienceMs, seen);
   }

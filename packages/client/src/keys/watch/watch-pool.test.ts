@@ -35,3 +35,26 @@ test('other work gets a turn while very many watchers are closed', async () => {
   for (let turn = 0; turn < 10; turn += 1) await new Promise(setImmediate);
   assert.ok(!watchers.some(isOpen));
 });
+
+test('watchers that may be forgotten queue 4 MiB together, and beyond that keep only their position', async () => {
+  const pool = new WatchPool(new Caller(toSettings({ endpoints: '127.0.0.1:1' })));
+  const receive = async (isAwaited = false) => {
+    const watcher = new Watcher(pool, WatchCreateRequest.create({}), 0, { clusterId: 0n, revision: 0 });
+    watcher.created(4);
+    if (isAwaited) await watcher.ready();
+    watcher.receive([toPut('a@7')], 7, 2 * 2 ** 20);
+    return watcher;
+  };
+  const watchers = [await receive(), await receive(), await receive(), await receive(true)];
+  assert.deepEqual(
+    watchers.map(({ next, queuedBytes }) => [next, queuedBytes > 0]),
+    [
+      [8, true],
+      [8, true],
+      [5, false],
+      [8, true],
+    ],
+  );
+  for (const watcher of watchers) watcher.close();
+  assert.equal((await receive()).next, 8);
+});

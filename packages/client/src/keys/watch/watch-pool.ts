@@ -12,6 +12,8 @@ const groupSize = 2_048;
 const queuedMaxBytes = 64 * 1024 * 1024;
 /** The most watchers that are kept up to date although nobody iterates over them. A program may have forgotten them. */
 const unattendedMax = 1_024;
+/** What they queue together. Without any queue, a compaction before its loop would end a watch. */
+const unattendedMaxBytes = 4 * 1024 * 1024;
 
 /** What a watch needs of its client or namespace. */
 export type WatchSource = Pick<WatchPool, 'caller' | 'watcherFor' | 'start' | 'closeSoon'>;
@@ -26,9 +28,14 @@ export class WatchPool implements WatcherOwner {
   readonly #closing = new Set<Watcher>();
   /** The oldest is first. */
   readonly #unattended = new Set<Watcher>();
+  #unattendedBytes = 0;
 
   constructor(caller: Caller) {
     this.caller = caller;
+  }
+
+  get hasRoomForUnattended(): boolean {
+    return this.#unattendedBytes < unattendedMaxBytes;
   }
 
   watcherFor(request: WatchCreateRequest, patienceMs: number, seen: ClusterRevision): Watcher {
@@ -65,18 +72,21 @@ export class WatchPool implements WatcherOwner {
   }
 
   setUnattended(watcher: Watcher, isUnattended: boolean): void {
+    if (isUnattended === this.#unattended.has(watcher)) return;
+    this.#unattendedBytes += isUnattended ? watcher.queuedBytes : -watcher.queuedBytes;
     if (isUnattended) this.#unattended.add(watcher);
     else this.#unattended.delete(watcher);
     if (this.#unattended.size <= unattendedMax) return;
     const [oldest = watcher] = this.#unattended;
     // It keeps its position, and continues there if a loop begins. The client no longer refers to it.
-    this.#unattended.delete(oldest);
+    this.setUnattended(oldest, false);
     this.started(oldest);
     oldest.rewind();
   }
 
   queued(watcher: Watcher, bytes: number): void {
     this.#queuedBytes += bytes;
+    if (this.#unattended.has(watcher)) this.#unattendedBytes += bytes;
     if (watcher.queuedBytes === 0) this.#behind.delete(watcher);
     else this.#behind.add(watcher);
     if (bytes <= 0) return;

@@ -12,6 +12,8 @@ export type ClusterRevision = { clusterId: bigint; generation: number; revision:
 
 /** Has all watchers of a client. */
 export interface WatcherOwner {
+  /** Whether the watchers that nobody waits for may queue more events. */
+  readonly hasRoomForUnattended: boolean;
   /** Puts a watcher into a group, but not into `except`. */
   assign(watcher: Watcher, except?: WatcherGroup): void;
   /** The watcher's start is known, or no longer matters. */
@@ -70,6 +72,8 @@ export class Watcher {
   #failure: QuorateError | null = null;
   #isEnded = false;
   #hasConsumer = false;
+  /** Whether the program has neither begun a loop nor asked for `ready`. */
+  #mayBeForgotten = true;
   #readiness: { readonly resolve: () => void; readonly reject: (error: QuorateError) => void } | null = null;
 
   constructor(owner: WatcherOwner, request: WatchCreateRequest, patienceMs: number, seen: ClusterRevision) {
@@ -98,6 +102,7 @@ export class Watcher {
 
   /** Resolves when a member has created the watcher. Rejects if it ends before. Call it once. */
   ready(): Promise<void> {
+    this.#mayBeForgotten = false;
     if (this.wasServed) return Promise.resolve();
     if (this.#isEnded) return Promise.reject(this.#failure ?? closedEarly());
     return new Promise((resolve, reject) => {
@@ -132,6 +137,7 @@ export class Watcher {
   take(): readonly WatchBatch[] | Promise<readonly WatchBatch[]> {
     if (!this.#hasConsumer) {
       this.#hasConsumer = true;
+      this.#mayBeForgotten = false;
       this.#noteAttendance();
     }
     const first = this.#queue.shift();
@@ -181,6 +187,12 @@ export class Watcher {
     const last = batches.at(-1);
     if (last === undefined) return;
     const from = Math.min(this.next, (batches[0] ?? last).revision);
+    if (this.#mayBeForgotten && !this.#owner.hasRoomForUnattended) {
+      // A loop would fetch these events again.
+      this.next = from;
+      this.#advancedTo = 0;
+      return this.group?.remove(this);
+    }
     this.next = last.revision + 1;
     if (events.length > 0) this.#eventsFrom = this.next;
     if (this.#wake(batches)) return;
