@@ -148,6 +148,17 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     },
   },
   {
+    releases: ['0.4.0'],
+    file: 'client/src/namespaces/namespace.test.ts',
+    kind: 'wrong-result',
+    reason: 'The refusal of `prefix` and `namespace` stopped programs of 0.3.0. They get a warning again.',
+    tests: {
+      'the constructor refuses a prefix, and names the method': [
+        { replace: "'prefix', 'namespace', ", with: '' },
+      ],
+    },
+  },
+  {
     releases: ['0.2.0'],
     file: 'client/src/coordination/ownership.test.ts',
     kind: 'wrong-result',

@@ -88,6 +88,10 @@ const tlsOptions = new OptionNames<TlsOptions>(
   },
 );
 
+/** To apply such an option would hide the keys that the program has stored. */
+const namespaceNote =
+  'Keys are stored as they are given. To put a prefix before them, use new QuorateClient(options).namespace(prefix).';
+
 /** The spellings are those of etcd3, ioredis, node-redis, Consul and etcd's Go client. */
 export const clientOptions = new OptionNames<QuorateClientOptions>(
   {
@@ -154,6 +158,8 @@ export const clientOptions = new OptionNames<QuorateClientOptions>(
     },
     instead: { keyPrefix: 'Use new QuorateClient(options).namespace(prefix).' },
     notes: {
+      prefix: namespaceNote,
+      namespace: namespaceNote,
       tls: 'It is an object: { ca, cert, key }.',
       user: 'It is an object: { name, password }.',
       retry: 'It is an object: { retriesMax, baseMs, maxMs }.',
@@ -161,20 +167,6 @@ export const clientOptions = new OptionNames<QuorateClientOptions>(
     callback: 'The client connects at its first call.',
   },
 );
-
-/**
- * Throws `invalid-argument`, or warns. Earlier releases ignored `prefix` and `namespace`. To apply them would hide the keys that
- * such a program has stored, and to ignore them lets two programs share keys that they take for their own.
- */
-export function checkClientOptions(options: QuorateClientOptions, surplus: unknown): void {
-  for (const name of ['prefix', 'namespace']) {
-    if (!Reflect.get(Object(options), name)) continue;
-    const message = `QuorateClient has no option ${name}. Use new QuorateClient(options).namespace(prefix).`;
-    const hint = `Releases up to 0.3.0 ignored ${name}. To go on with the keys that they stored, only remove the option.`;
-    throw new QuorateError('invalid-argument', message, { hint });
-  }
-  clientOptions.check('QuorateClient', options, surplus);
-}
 
 /** The options with every default filled in. */
 export type Settings = NetworkSettings & {

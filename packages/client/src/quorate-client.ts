@@ -5,7 +5,7 @@ import { type Bytes, toBytes } from './bytes.ts';
 import { type CallOptions, callOptions } from './calls/call-options.ts';
 import type { Caller } from './calls/caller.ts';
 import { offerReservations } from './calls/reservation.ts';
-import { checkClientOptions, type QuorateClientOptions, toSettings } from './client-options.ts';
+import { clientOptions, type QuorateClientOptions, toSettings } from './client-options.ts';
 import { ClientParts } from './client-parts.ts';
 import { reportCallers } from './administration/cluster-report.ts';
 import { putExpiring } from './keys/expiring-put.ts';
@@ -100,7 +100,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   /** Throws `invalid-argument` if an option is not valid. Does not connect. */
   constructor(options: QuorateClientOptions) {
     // `namespace` gives parts in place of options.
-    if (!(options instanceof ClientParts)) checkClientOptions(options, arguments[1]);
+    if (!(options instanceof ClientParts)) clientOptions.check('QuorateClient', options, arguments[1]);
     const parts = options instanceof ClientParts ? options : ClientParts.of(toSettings(options));
     super(parts.caller);
     this.#caller = parts.caller;
