@@ -11,6 +11,7 @@ test('times have units, and a plain number has the default unit of its option', 
   for (const text of ['+.5s', '500.ms', '500000us', '500000\u00b5s', '500000\u03bcs', '0h0m500000000ns']) {
     assert.equal(parseDuration(text, 's'), 500, text);
   }
+  assert.equal(parseDuration('1d12h', 's'), 36 * 3_600_000);
   assert.equal(parseDuration('10', 's'), 10_000);
   assert.equal(parseDuration('10', 'ms'), 10);
   for (const text of ['', 's', '5x', '-1s', '1e3', '1s5', '.s', ' 1s', '1 s']) {

@@ -1,4 +1,4 @@
-/** The units of Go. It has two characters for micro: the sign and the Greek letter. */
+/** The units of Go, and days of 24 hours. Go has two characters for micro: the sign and the Greek letter. */
 const unitsMs = {
   ns: 1e-6,
   us: 1e-3,
@@ -8,6 +8,7 @@ const unitsMs = {
   s: 1_000,
   m: 60_000,
   h: 3_600_000,
+  d: 86_400_000,
 } as const;
 
 export type DurationUnit = 'ms' | 's' | 'm' | 'h';
@@ -16,7 +17,7 @@ const part = new RegExp(String.raw`(\d+(?:\.\d*)?|\.\d+)(${Object.keys(unitsMs).
 const whole = new RegExp(String.raw`^\+?(?:${part.source})+$`);
 
 /**
- * Parses a time as Go writes it, such as `500ms`, `10s` or `1h30m`, to whole milliseconds. A number without a unit counts
+ * Parses a time as Go writes it, such as `500ms`, `10s` or `1h30m`, or with days, to whole milliseconds. A number without a unit counts
  * `plainUnit`. Returns NaN if the text is not a time, or is negative. Members and commands share this format.
  */
 export function parseDuration(text: string, plainUnit: DurationUnit): number {

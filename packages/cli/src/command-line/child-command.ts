@@ -44,7 +44,7 @@ export function withGrace(command: Command): Command {
 }
 
 export function graceMsOf({ grace = defaultGrace }: GraceOption): number {
-  return parseDuration(grace);
+  return parseDuration('--grace', grace, 0);
 }
 
 /**

@@ -31,7 +31,7 @@ export function addDoctor(program: Command, cli: Invocation): void {
     .option('--json', 'print JSON');
   withConnection(command).action(async (options: RequestOptions) => {
     const { context } = cli;
-    const call = { timeoutMs: parseDuration(options.timeout ?? '5s'), signal: context.signal };
+    const call = { timeoutMs: parseDuration('--timeout', options.timeout ?? '5s'), signal: context.signal };
     const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
     const survey = new Survey(cli, options, call);
     const { members, others, committed } = await examine(survey, new ServiceProbe(cli, options, call), call);

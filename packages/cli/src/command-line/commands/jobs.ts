@@ -92,7 +92,7 @@ function addRun(jobs: Command, cli: Invocation): void {
     .option('--wait <duration>', 'how long to wait for a process to take the job', '5s')
     .option('--json', 'print JSON');
   withConnection(command).action(async (name: string, options: JobsOptions & { readonly wait: string }) => {
-    const waitMs = Math.ceil(parseDuration(options.wait));
+    const waitMs = Math.ceil(parseDuration('--wait', options.wait));
     const { title, run } = await cli.request(options, async (client) => {
       // `trigger` says that there is no such job.
       const prefix = (await findJob(client, name, options.namespace)) ?? Buffer.from(options.namespace ?? '');

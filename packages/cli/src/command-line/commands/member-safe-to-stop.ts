@@ -9,7 +9,7 @@ import { answersItself, type Service, ServiceProbe } from '../doctor/service.ts'
 import { isNamed, judgeStop, type Standing, type StopVerdict } from '../doctor/stop-safety.ts';
 import { type Answer, Survey } from '../doctor/survey.ts';
 import { exitCodes } from '../exit-code.ts';
-import { formatId, isZeroDuration, parseDuration } from '../format/units.ts';
+import { formatId, parseDuration } from '../format/units.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { write } from '../output.ts';
 
@@ -56,8 +56,8 @@ export function addSafeToStop(member: Command, cli: Invocation): void {
 
 /** A change of members has steps that no list shows, so two looks in a row must find the same members safe. */
 async function awaitSafety(cli: Invocation, options: SafeToStopOptions, which: string): Promise<StopVerdict> {
-  const waitMs = isZeroDuration(options.wait) ? 0 : parseDuration(options.wait);
-  const call = { timeoutMs: parseDuration(options.timeout ?? '5s'), signal: cli.context.signal };
+  const waitMs = parseDuration('--wait', options.wait, 0);
+  const call = { timeoutMs: parseDuration('--timeout', options.timeout ?? '5s'), signal: cli.context.signal };
   const untilMs = performance.now() + waitMs;
   let last: Look | null = null;
   let told = '';

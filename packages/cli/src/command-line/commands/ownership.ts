@@ -8,7 +8,7 @@ import { type ConnectionOptions, withConnection } from '../connection/connection
 import type { Context } from '../context.ts';
 import { exitCodeOf } from '../exit-code.ts';
 import { printable } from '@quorate/protocol/printable';
-import { isZeroDuration, parseDuration, parseTtl } from '../format/units.ts';
+import { parseDuration, parseTtl } from '../format/units.ts';
 import { Interruption } from '../interruption.ts';
 import type { Invocation } from '../invocation.ts';
 import { write } from '../output.ts';
@@ -62,7 +62,7 @@ export function addLock(program: Command, cli: Invocation): void {
         using interruption = new Interruption(context);
         const { signal } = interruption;
         const title = `the lock ${printable(Buffer.from(name))}`;
-        const waits = !isZeroDuration(options.wait ?? '');
+        const waits = options.wait === undefined || parseDuration('--wait', options.wait, 0) > 0;
         const own = async (): Promise<Lock> => {
           if (waits) return client.lock(name, { ...toWaitOptions(options), holder, signal });
           const free = await client.tryLock(name, { ...toTtlOption(options), holder, signal });
@@ -118,7 +118,7 @@ function toTtlOption({ ttl }: OwnershipOptions): { ttlSeconds?: number } {
 
 function toWaitOptions(options: OwnershipOptions): { ttlSeconds?: number; waitMs?: number } {
   const { wait } = options;
-  return { ...toTtlOption(options), ...(wait === undefined ? {} : { waitMs: parseDuration(wait) }) };
+  return { ...toTtlOption(options), ...(wait === undefined ? {} : { waitMs: parseDuration('--wait', wait) }) };
 }
 
 async function lead(

@@ -37,7 +37,7 @@ export function addUsage(program: Command, cli: Invocation): void {
       separator: toBytes(options.separator, options),
       depth: parseCount('--depth', options.depth, 1, 1_000),
       limit: parseCount('--limit', options.limit, 1, 1_000),
-      timeoutMs: parseDuration(options.timeout ?? '5m'),
+      timeoutMs: parseDuration('--timeout', options.timeout ?? '5m'),
     };
     const usage = await cli.request(options, (client, call) =>
       client.usage(toBytes(prefix ?? '', options), { ...call, ...settings }),

@@ -213,6 +213,6 @@ function toWatchOptions(options: WatchCommandOptions, isUnattended: boolean): Wa
     progress: options.progress ?? false,
     ...(isUnattended && options.timeout === undefined
       ? {}
-      : { patienceMs: parseDuration(options.timeout ?? '5s') }),
+      : { patienceMs: parseDuration('--timeout', options.timeout ?? '5s') }),
   };
 }

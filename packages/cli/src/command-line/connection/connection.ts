@@ -219,7 +219,7 @@ async function openClient(
 ): Promise<QuorateClient> {
   // Import the client here, because members and the help do not need it.
   const { QuorateClient, QuorateError } = await import('@quorate/client');
-  const timeoutMs = parseDuration(options.timeout ?? '5s');
+  const timeoutMs = parseDuration('--timeout', options.timeout ?? '5s');
   try {
     return new QuorateClient({
       endpoints: endpointsOf(options, context),

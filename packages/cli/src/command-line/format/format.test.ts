@@ -51,16 +51,18 @@ test('a column is as wide as its widest cell, without counting colours', () => {
 
 test('parses durations and counts', () => {
   assert.deepEqual(
-    ['500ms', '5s', '1.5s', '2m', '1m30s', '3'].map(parseDuration),
+    ['500ms', '5s', '1.5s', '2m', '1m30s', '3'].map((text) => parseDuration('--wait', text)),
     [500, 5_000, 1_500, 120_000, 90_000, 3_000],
   );
   assert.deepEqual(
     ['60', '10s', '10m', '48h', '1500ms'].map((text) => parseTtl('--ttl', text)),
     [60, 10, 600, 172_800, 2],
   );
+  assert.equal(parseTtl('--ttl', '1d'), 86_400);
+  assert.equal(parseDuration('--grace', '0', 0), 0);
   assert.throws(() => parseTtl('--ttl', '0'), /--ttl must be a duration, not "0"/);
   for (const text of ['', '0', '5x', '-1s', '1e3', '100h']) {
-    assert.throws(() => parseDuration(text), { name: 'CliError', exitCode: 2 }, text);
+    assert.throws(() => parseDuration('--wait', text), { name: 'CliError', exitCode: 2, message: /^--wait: / }, text);
   }
   assert.equal(parseCount('--limit', '10'), 10);
   for (const text of ['', '-1', '1.5', '0x10', '99999999999999999']) {

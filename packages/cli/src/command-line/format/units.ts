@@ -1,16 +1,17 @@
 import { parseDuration as readDuration } from '@quorate/server/duration';
 import { usageError } from '../cli-error.ts';
 
-/** Parses a duration such as `5s`, `500ms` or `1h30m` to milliseconds, at most a day. A plain number means seconds. */
-export function parseDuration(text: string): number {
+/**
+ * Parses a duration such as `5s`, `500ms` or `1h30m` to milliseconds, from `minMs` to a day. A plain number means seconds.
+ * `what` names it in the error.
+ */
+export function parseDuration(what: string, text: string, minMs: 0 | 1 = 1): number {
   const milliseconds = readDuration(text, 's');
-  if (milliseconds >= 1 && milliseconds <= 86_400_000) return milliseconds;
-  throw usageError(`${JSON.stringify(text)} is not a duration`, 'For example: 500ms, 5s or 1m.');
-}
-
-/** Whether the text is a duration of zero, which `parseDuration` refuses. */
-export function isZeroDuration(text: string): boolean {
-  return /^0(ms|s|m|h)?$/.test(text);
+  if (milliseconds >= minMs && milliseconds <= 86_400_000) return milliseconds;
+  throw usageError(
+    `${what}: ${JSON.stringify(text)} is not a duration from ${minMs}ms to 1d`,
+    'For example: 500ms, 5s or 1m.',
+  );
 }
 
 /** Parses the TTL of a lease, written as a duration, to seconds, rounded up. `what` names it in the error. */

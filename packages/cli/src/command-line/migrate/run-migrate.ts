@@ -61,7 +61,7 @@ class Resources implements AsyncDisposable {
     return new Side(client, {
       name,
       signal: this.#signal,
-      timeoutMs: parseDuration(connection.timeout ?? '1m'),
+      timeoutMs: parseDuration('--timeout', connection.timeout ?? '1m'),
     });
   }
 
