@@ -19,9 +19,9 @@ export type GraceOption = { readonly grace?: string };
 
 type ChildOptions = {
   readonly variables: Context['environment'];
-  /** Stops the command and all that it has started when aborted. */
+  /** Stops the command when aborted, and then all that it has started. */
   readonly signal: AbortSignal;
-  /** Does the same, and says that the command has no signal from anybody else. */
+  /** Stops them all at once. */
   readonly lost?: AbortSignal;
   /** The time between SIGTERM and SIGKILL. */
   readonly graceMs: number;
@@ -143,7 +143,7 @@ async function supervise(
   if (!isStopped()) return;
   const tell = (message: string): void => tellBesideChild(context, message);
   const stopping = { graceMs, mayBeCleaningUp: signal.aborted, interruptedRoot, time: systemTime, tell };
-  await stopChild(child, table && tree && { ...stopping, tree, table }, graceMs, exited);
+  await stopChild(child, table && tree && { ...stopping, tree, table, root: child.pid, lost }, graceMs, exited);
 }
 
 async function followDescendants(tree: ProcessTree | null, until: AbortSignal): Promise<void> {

@@ -68,7 +68,7 @@ class SimulatedSystem implements ProcessTable {
     return (await this.tree.list()).map(({ id }) => id);
   }
 
-  stop(mayBeCleaningUp = false, interruptedRoot?: number): Promise<void> {
+  stop(mayBeCleaningUp = false, interruptedRoot?: number, lost?: AbortSignal): Promise<void> {
     this.#nowMs = 0;
     const pause = async (delayMs: number): Promise<void> => {
       this.#nowMs += delayMs;
@@ -82,6 +82,7 @@ class SimulatedSystem implements ProcessTable {
       graceMs: 1_000,
       mayBeCleaningUp,
       interruptedRoot,
+      ...(lost && { root: 30, lost }),
       time,
       tell,
     });
@@ -146,4 +147,28 @@ test('a stop waits for a process that cannot be killed, and says so once', async
   await system.stop();
   assert.equal(system.nowMs(), 60_000);
   assert.deepEqual(system.told.slice(1), ['cannot kill process 31: waiting for the end']);
+});
+
+test('while the lock is held, the descendants are stopped only after the command', async () => {
+  const system = new SimulatedSystem(stubborn).start(31, 30).start(32, 30);
+  system.plan.set(800, () => system.end(31).end(30));
+  await system.stop(true, undefined, new AbortController().signal);
+  assert.deepEqual(system.sent, ['0 SIGTERM 30', '800 SIGTERM 32']);
+});
+
+test('only a step that outlasts the grace period gets one of its own', async () => {
+  const system = new SimulatedSystem(stubborn).start(31, 30);
+  await system.stop(true, undefined, new AbortController().signal);
+  assert.deepEqual(system.sent, ['0 SIGTERM 30', '1000 SIGTERM 31', '2000 SIGKILL 30']);
+  const alone = new SimulatedSystem(stubborn);
+  await alone.stop(true, undefined, new AbortController().signal);
+  assert.deepEqual(alone.sent, ['0 SIGTERM 30', '1050 SIGKILL 30']);
+});
+
+test('a loss during a stop ends the step at once', async () => {
+  const system = new SimulatedSystem(stubborn);
+  const loss = new AbortController();
+  system.plan.set(100, () => system.start(31, 30)).set(200, () => loss.abort());
+  await system.stop(true, undefined, loss.signal);
+  assert.deepEqual(system.sent, ['0 SIGTERM 30', '200 SIGTERM 31', '1000 SIGKILL 30']);
 });

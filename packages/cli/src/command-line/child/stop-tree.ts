@@ -11,6 +11,9 @@ export type StopOptions = {
   readonly mayBeCleaningUp: boolean;
   /** The id of the command's own process if this process got SIGINT, which Ctrl-C also sends to all of the tree. */
   readonly interruptedRoot?: number | undefined;
+  /** The id of the command's own process, which may end its descendants in its own way unless the lock is lost. */
+  readonly root?: number | undefined;
+  readonly lost?: AbortSignal | undefined;
   readonly time: Timepiece;
   readonly tell: (message: string) => void;
 };
@@ -21,21 +24,46 @@ const slowPollMs = 1_000;
 /** A process that is younger than this when the signal arrives may have been started by a trap for that signal. */
 const trapMs = 100;
 const idsShownMax = 10;
+const never = new AbortController().signal;
 
 /**
- * Sends SIGTERM to the processes of a tree, and SIGKILL after the grace period. Resolves only when all have ended.
+ * Stops a command and all that it has started. Resolves only when all have ended.
+ *
+ * At first only the root gets SIGTERM, so that a script can finish its step. The rest follows when the root has ended, the grace period
+ * is over, or the lock is lost.
+ */
+export async function stopTree(options: StopOptions): Promise<void> {
+  const { tree, table, graceMs, lost, time } = options;
+  const endMs = time.nowMs() + graceMs;
+  const oldUntilMs = options.mayBeCleaningUp ? table.nowMs() - trapMs : Number.POSITIVE_INFINITY;
+  let rows = lost?.aborted ? [] : await tree.list();
+  const root = rows.find(({ id }) => id === options.root);
+  if (root === undefined) return stopAll(options, oldUntilMs, []);
+  const steps = new Set(rows.filter((row) => row !== root).map(nameOf));
+  const isRootRunning = (): boolean => rows.some((row) => nameOf(row) === nameOf(root));
+  terminate(table, root);
+  while (isRootRunning() && time.nowMs() < endMs && !lost?.aborted) {
+    await time.pause(pollMs, never);
+    rows = await tree.list();
+  }
+  const withRemainingGrace = { ...options, graceMs: endMs - time.nowMs() };
+  if (lost?.aborted) return stopAll(withRemainingGrace, Number.POSITIVE_INFINITY, [root]);
+  // A step that was spared still needs its time to clean up, and a shell runs its trap only after that step.
+  const hasSparedStep = rows.some((row) => steps.has(nameOf(row)));
+  return stopAll(hasSparedStep ? options : withRemainingGrace, oldUntilMs, [root]);
+}
+
+/**
+ * Sends SIGTERM to the processes of a tree that are not yet `signalled`, and SIGKILL after the grace period.
  *
  * What a process starts after its SIGTERM is taken for its cleanup, and is left alone during the grace period while that parent runs.
  * After Ctrl-C, a descendant that handles SIGINT has half of the grace period for that, because SIGTERM would abort its handler.
  */
-export async function stopTree(options: StopOptions): Promise<void> {
+async function stopAll(options: StopOptions, oldUntilMs: number, signalled: readonly ProcessRow[]): Promise<void> {
   const { tree, table, graceMs, interruptedRoot, time, tell } = options;
   const startMs = time.nowMs();
-  const oldUntilMs = options.mayBeCleaningUp ? table.nowMs() - trapMs : Number.POSITIVE_INFINITY;
-  const never = new AbortController().signal;
-  const nameOf = (row: ProcessRow): string => `${row.id}@${row.startMs}`;
   let first: ReadonlySet<string> | null = null;
-  let terminated = new Set<string>();
+  let terminated = new Set(signalled.map(nameOf));
   let killedAtMs: number | null = null;
   let isStuck = false;
   for (;;) {
@@ -63,13 +91,21 @@ export async function stopTree(options: StopOptions): Promise<void> {
         const isInterrupted = interruptedRoot !== undefined && row.id !== interruptedRoot;
         if (isInterrupted && row.handlesInterrupt !== false && waitedMs < graceMs / 2) continue;
         terminated.add(nameOf(row));
-        table.signal(row.id, 'SIGTERM');
-        // A stopped process handles no signal until it continues.
-        table.signal(row.id, 'SIGCONT');
+        terminate(table, row);
       }
     }
     await time.pause(isStuck ? slowPollMs : pollMs, never);
   }
+}
+
+function terminate(table: StopOptions['table'], { id }: ProcessRow): void {
+  table.signal(id, 'SIGTERM');
+  // A stopped process handles no signal until it continues.
+  table.signal(id, 'SIGCONT');
+}
+
+function nameOf({ id, startMs }: ProcessRow): string {
+  return `${id}@${startMs}`;
 }
 
 function describe(rows: readonly ProcessRow[]): string {

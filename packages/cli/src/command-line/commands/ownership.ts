@@ -34,7 +34,7 @@ Without COMMAND it prints the key of the lock, and holds the lock until it is in
 
 COMMAND gets the key in QUORATE_LOCK_KEY and the fencing token in QUORATE_LOCK_REVISION (also in ETCD_LOCK_KEY and ETCD_LOCK_REV). Its exit code becomes the exit code of quorate. Write -- before COMMAND if it has options.
 
-The lock is released when the process of COMMAND ends, and services that it has started keep running. If the lock is lost or quorate is interrupted, COMMAND and all that it has started receive SIGTERM, and SIGKILL after the time of --grace. On Windows only COMMAND itself is killed, at once.
+The lock is released when the process of COMMAND ends, and services that it has started keep running. If the lock is lost, COMMAND and all that it has started receive SIGTERM, and SIGKILL after the time of --grace. If quorate is interrupted, only COMMAND receives SIGTERM at first. The rest is stopped when COMMAND has ended or that time is over. On Windows only COMMAND itself is killed, at once.
 
 A lock alone cannot stop two processes from acting at the same time. The resource that COMMAND changes should check the fencing token: see docs/guides/locks.md.`;
 
