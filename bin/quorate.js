@@ -82,6 +82,10 @@ function runWith(node) {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK']) {
     process.on(signal, () => isWindows || child.kill(signal));
   }
+  // These would end only the launcher, or open its debugger. The child decides what they mean.
+  const others = ['QUIT', 'USR1', 'USR2', 'ALRM', 'VTALRM', 'XCPU', 'ABRT', 'SYS', 'IO', 'PWR', 'STKFLT'];
+  if (!/-prof|--inspect/.test(`${process.execArgv} ${process.env.NODE_OPTIONS}`)) others.push('PROF');
+  for (const name of isWindows ? [] : others) process.on(`SIG${name}`, () => child.kill(`SIG${name}`));
   child.on('error', (error) => fail(`cannot run ${node}: ${error.message}`));
   child.on('exit', (code, signal) => {
     if (signal === null) process.exit(code ?? 1);

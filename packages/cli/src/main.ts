@@ -3,9 +3,11 @@ import type { Program } from './command-line/context.ts';
 import { exitIfHung } from './command-line/force-exit.ts';
 import { ignoreHangupWithoutTerminal } from './command-line/hangup.ts';
 import { handleLostOutput } from './command-line/lost-output.ts';
+import { keepDebuggerClosed } from './command-line/node-options.ts';
 import { runQuorate } from './command-line/run.ts';
 import { hideSqliteWarning } from './command-line/sqlite-warning.ts';
 
+keepDebuggerClosed();
 ignoreHangupWithoutTerminal();
 handleLostOutput();
 hideSqliteWarning();

@@ -5,9 +5,11 @@ import { write } from 'node:fs';
 import type { Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Command } from 'commander';
+import { fatalSignals } from './child/fatal-signals.ts';
 import { systemProcessTable } from './child/process-table.ts';
 import { ProcessTree } from './child/process-tree.ts';
 import { type StopOptions, stopTree } from './child/stop-tree.ts';
+import { suspendTogether } from './child/suspend-together.ts';
 import { CliError, messageOf, usageError } from './cli-error.ts';
 import type { Context, Output } from './context.ts';
 import { parseDuration } from './format/units.ts';
@@ -60,7 +62,7 @@ export async function runChild(
   // The shell has no handlers of signals. A signal still ends it, but only after the command.
   const ending = new AbortController();
   try {
-    using signals = new StopSignals();
+    using signals = new StopSignals(fatalSignals());
     void signals.first.then(() => ending.abort());
     await run(words, { ...options, signal: AbortSignal.any([options.signal, ending.signal]) }, context);
   } finally {
@@ -126,6 +128,8 @@ async function supervise(
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
   const tree =
     table && new ProcessTree(table, { id: child.pid ?? 0, parentId: process.pid, mark, isRunning });
+  const tell = (message: string): void => tellBesideChild(context, message);
+  using _suspension = lost && table && tree && suspendTogether({ tree, table, tell });
   const stops = lost === undefined ? [signal] : [signal, lost];
   const isStopped = (): boolean => stops.some(({ aborted }) => aborted);
   const waiting = new AbortController();
@@ -141,7 +145,6 @@ async function supervise(
   if (!isStopped()) await nextTurn();
   process.off('SIGINT', noteInterrupt);
   if (!isStopped()) return;
-  const tell = (message: string): void => tellBesideChild(context, message);
   const stopping = { graceMs, mayBeCleaningUp: signal.aborted, interruptedRoot, time: systemTime, tell };
   await stopChild(child, table && tree && { ...stopping, tree, table, root: child.pid, lost }, graceMs, exited);
 }

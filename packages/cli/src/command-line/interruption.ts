@@ -6,7 +6,7 @@ export class Interruption implements Disposable {
   readonly signal: AbortSignal;
   readonly #signals: StopSignals | null;
 
-  constructor({ signal }: Context) {
+  constructor({ signal }: Context, otherSignals: readonly NodeJS.Signals[] = []) {
     if (signal !== undefined) {
       this.signal = signal;
       this.#signals = null;
@@ -14,7 +14,7 @@ export class Interruption implements Disposable {
     }
     const controller = new AbortController();
     this.signal = controller.signal;
-    this.#signals = new StopSignals();
+    this.#signals = new StopSignals(otherSignals);
     void this.#signals.first.then(() => controller.abort());
   }
 

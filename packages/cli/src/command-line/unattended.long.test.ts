@@ -117,3 +117,22 @@ test('under nohup, the command of a lock outlives the hangup of its job', {
   });
   assert.deepEqual(await once(shell, 'exit'), [7, null]);
 });
+
+test('a lock ignores SIGUSR1, shares SIGTSTP, and stops its command at SIGQUIT', { skip }, async () => {
+  const script = 'trap "exit 7" TERM; trap "echo continued" CONT; echo runs; while :; do sleep 0.1; done';
+  const flags = ['-e', endpoints, '--timeout', '2m', '--ttl', '1h', '--grace', '1h'];
+  await using lock = new QuorateProcess(['lock', 'q', ...flags, '--', 'sh', '-c', script], directory);
+  await lock.sees(/runs/);
+  lock.signal('SIGUSR1');
+  while (!lock.stdout.includes('continued')) {
+    for (const signal of ['SIGTSTP', 'SIGCONT'] as const) {
+      lock.signal(signal);
+      await sleep(200);
+    }
+  }
+  lock.signal('SIGQUIT');
+  const waking = setInterval(() => lock.signal('SIGCONT'), 200);
+  assert.equal(await lock.exitCode().finally(() => clearInterval(waking)), 7);
+  assert.doesNotMatch(lock.stderr, /debugger|inspector/i);
+  assert.equal(await client.count({ prefix: 'q/' }), 0);
+});

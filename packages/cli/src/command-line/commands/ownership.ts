@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { hostname } from 'node:os';
 import type { Bytes, Leadership, Lock, QuorateClient, QuorateError } from '@quorate/client';
 import type { Command } from 'commander';
+import { fatalSignals } from '../child/fatal-signals.ts';
 import { type GraceOption, graceMsOf, runChild, tellBesideChild, withGrace } from '../child-command.ts';
 import { CliError, messageOf, usageError } from '../cli-error.ts';
 import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
@@ -59,7 +60,7 @@ export function addLock(program: Command, cli: Invocation): void {
       const graceMs = graceMsOf(options);
       const holder = `process ${process.pid} on ${hostname()}`;
       await cli.request(options, async (client) => {
-        using interruption = new Interruption(context);
+        using interruption = new Interruption(context, words.length > 0 ? fatalSignals() : []);
         const { signal } = interruption;
         const title = `the lock ${printable(Buffer.from(name))}`;
         const waits = options.wait === undefined || parseDuration('--wait', options.wait, 0) > 0;

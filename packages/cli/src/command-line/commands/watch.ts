@@ -2,6 +2,7 @@ import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { KeyRange, QuorateClient, WatchBatch, WatchEvent, WatchOptions } from '@quorate/client';
 import type { Command } from 'commander';
+import { fatalSignals } from '../child/fatal-signals.ts';
 import { type GraceOption, graceMsOf, runChild, withGrace } from '../child-command.ts';
 import { usageError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
@@ -144,7 +145,7 @@ async function watchAndRun(
   context: Context,
 ): Promise<void> {
   const graceMs = graceMsOf(options);
-  using interruption = new Interruption(context);
+  using interruption = new Interruption(context, fatalSignals());
   const { signal } = interruption;
   const tell = (message: string): void => void context.stderr.write(`quorate: ${message}\n`);
   const changes = new CatchUpWatch({ client, range, watched, signal, tell });

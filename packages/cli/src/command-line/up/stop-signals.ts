@@ -15,13 +15,16 @@ export class StopSignals implements Disposable {
   readonly first: Promise<void> = this.#first.promise;
   /** Resolves at the second. */
   readonly second: Promise<void> = this.#second.promise;
-  readonly #listener = (): void => this.#stop();
+  readonly #listener = (signal: NodeJS.Signals): void => {
+    if (signal !== 'SIGHUP' || !isHangupIgnored()) this.#stop();
+  };
+  readonly #signals: readonly NodeJS.Signals[];
   #firstMs = Number.POSITIVE_INFINITY;
 
-  constructor() {
-    for (const signal of signals) {
-      if (signal !== 'SIGHUP' || !isHangupIgnored()) process.on(signal, this.#listener);
-    }
+  /** `others` are further signals that count as a stop. */
+  constructor(others: readonly NodeJS.Signals[] = []) {
+    this.#signals = [...signals, ...others];
+    for (const signal of this.#signals) process.on(signal, this.#listener);
   }
 
   #stop(): void {
@@ -40,7 +43,7 @@ export class StopSignals implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const signal of signals) {
+    for (const signal of this.#signals) {
       process.off(signal, this.#listener);
       process.off(signal, ignore);
     }
