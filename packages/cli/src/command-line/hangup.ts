@@ -1,7 +1,11 @@
-import { closeSync, existsSync, openSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { hasNohupTraces } from './nohup-traces.ts';
 
 const nohup = '/usr/bin/nohup';
+const pollMs = 500;
+/** SIGHUP and the end of a runner belong together if they are at most this many polls apart, in either order. */
+const togetherPolls = 20;
 
 let isIgnored = false;
 
@@ -15,7 +19,37 @@ export function ignoreHangupWithoutTerminal(): void {
   const streams = process.platform === 'linux' ? [0, 1, 2] : [1, 2];
   if (streams.some((descriptor) => isatty(descriptor))) return;
   isIgnored = true;
-  process.on('SIGHUP', () => undefined);
+  const outputs = [1, 2].map((descriptor) => fstatSync(descriptor));
+  if (outputs.some((output) => output.isFIFO() || output.isSocket())) hangUpWithRunner();
+  else process.on('SIGHUP', () => undefined);
+}
+
+/**
+ * A runner that pipes our output hides the terminal as `nohup` does. So SIGHUP counts after all if the parent ends with it. Some runners
+ * wait for their children instead, so the loss of the terminal counts too, on Linux, which shows whether the runner is under `nohup`.
+ */
+function hangUpWithRunner(): void {
+  let parent = process.ppid;
+  let hadTerminal = process.platform === 'linux' && hasControllingTerminal();
+  let pollsSinceSignal = Number.POSITIVE_INFINITY;
+  let pollsSinceEnd = Number.POSITIVE_INFINITY;
+  const noteSignal = (): void => {
+    if (!hasNohupTraces()) pollsSinceSignal = 0;
+  };
+  process.on('SIGHUP', noteSignal);
+  const timer = setInterval(() => {
+    const hasTerminal = hadTerminal && hasControllingTerminal();
+    const { ppid } = process;
+    pollsSinceSignal += 1;
+    pollsSinceEnd = ppid === parent && hasTerminal === hadTerminal ? pollsSinceEnd + 1 : 0;
+    parent = ppid;
+    hadTerminal = hasTerminal;
+    if (Math.max(pollsSinceSignal, pollsSinceEnd) > togetherPolls) return;
+    clearInterval(timer);
+    isIgnored = false;
+    process.off('SIGHUP', noteSignal);
+    process.kill(process.pid, 'SIGHUP');
+  }, pollMs).unref();
 }
 
 /** Whether SIGHUP must not stop this process. */
@@ -28,7 +62,10 @@ export function isHangupIgnored(): boolean {
  * and Node.js starts every child with the default action for it.
  */
 export function withOwnHangupRule(words: readonly string[]): readonly string[] {
-  return isIgnored && hasControllingTerminal() && existsSync(nohup) ? [nohup, ...words] : words;
+  if (!isIgnored || !hasControllingTerminal()) return words;
+  // The nohup of macOS also detaches from the console, which fails in tmux.
+  if (process.platform === 'darwin') return ['/bin/sh', '-c', 'trap "" HUP; exec "$@"', 'quorate', ...words];
+  return existsSync(nohup) ? [nohup, ...words] : words;
 }
 
 function hasControllingTerminal(): boolean {

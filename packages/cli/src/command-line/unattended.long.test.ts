@@ -136,3 +136,15 @@ test('a lock ignores SIGUSR1, shares SIGTSTP, and stops its command at SIGQUIT',
   assert.doesNotMatch(lock.stderr, /debugger|inspector/i);
   assert.equal(await client.count({ prefix: 'q/' }), 0);
 });
+
+test('a lock whose output is piped ends at a hangup with its runner', { skip }, async () => {
+  const quorate = `"${process.execPath}" --conditions=quorate-source "${commandFile}" --timeout 2m -e ${endpoints}`;
+  const script = 'trap "" HUP; trap "echo stopped; exit" TERM; kill -HUP 0; while :; do sleep 0.1; done';
+  const runner = spawn('sh', ['-c', `${quorate} lock r --ttl 1h -- sh -c '${script}'; true`], {
+    env: { PATH: process.env['PATH'] },
+    detached: true,
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  assert.equal(await text(runner.stdout), 'stopped\n');
+  assert.equal(await client.count({ prefix: 'r/' }), 0);
+});
