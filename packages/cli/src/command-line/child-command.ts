@@ -146,7 +146,12 @@ async function supervise(
   process.off('SIGINT', noteInterrupt);
   if (!isStopped()) return;
   const stopping = { graceMs, mayBeCleaningUp: signal.aborted, interruptedRoot, time: systemTime, tell };
-  await stopChild(child, table && tree && { ...stopping, tree, table, root: child.pid, lost }, graceMs, exited);
+  await stopChild(
+    child,
+    table && tree && { ...stopping, tree, table, root: child.pid, lost },
+    graceMs,
+    exited,
+  );
 }
 
 async function followDescendants(tree: ProcessTree | null, until: AbortSignal): Promise<void> {

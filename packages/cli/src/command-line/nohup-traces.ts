@@ -5,11 +5,16 @@ export function hasNohupTraces(): boolean {
   const self = statOf('self');
   // Bash and zsh name the program that they start. If the whole session has inherited that name, it says nothing about this job.
   const program = process.env['_'] ?? '';
-  if (/(^|\/)nohup$/.test(program) && !readProc(`${self.session}/environ`).includes(`_=${program}`)) return true;
+  if (/(^|\/)nohup$/.test(program) && !readProc(`${self.session}/environ`).includes(`_=${program}`))
+    return true;
   // GNU nohup replaces a terminal at standard input with a file that cannot be read.
   const flags = /^flags:\s*(\d+)/m.exec(readProc('self/fdinfo/0'))?.[1] ?? '0';
   if ((Number.parseInt(flags, 8) & constants.O_WRONLY) !== 0) return true;
-  for (let each = statOf(self.parent); each.group !== '' && each.group === self.group; each = statOf(each.parent)) {
+  for (
+    let each = statOf(self.parent);
+    each.group !== '' && each.group === self.group;
+    each = statOf(each.parent)
+  ) {
     if (each.ignoresHangup) return true;
   }
   return false;

@@ -6,7 +6,15 @@ import { hasNodeOption } from '../node-options.ts';
  */
 export function fatalSignals(): NodeJS.Signals[] {
   if (process.platform === 'win32') return [];
-  const signals: NodeJS.Signals[] = ['SIGQUIT', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGABRT', 'SIGSYS'];
+  const signals: NodeJS.Signals[] = [
+    'SIGQUIT',
+    'SIGUSR2',
+    'SIGALRM',
+    'SIGVTALRM',
+    'SIGXCPU',
+    'SIGABRT',
+    'SIGSYS',
+  ];
   if (process.platform === 'linux') signals.push('SIGIO', 'SIGPWR', 'SIGSTKFLT');
   // A profiler takes its samples with this signal.
   if (!hasNodeOption(/--(cpu[-_])?prof|--inspect/)) signals.push('SIGPROF');

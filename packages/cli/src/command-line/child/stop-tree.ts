@@ -36,18 +36,19 @@ export async function stopTree(options: StopOptions): Promise<void> {
   const { tree, table, graceMs, lost, time } = options;
   const endMs = time.nowMs() + graceMs;
   const oldUntilMs = options.mayBeCleaningUp ? table.nowMs() - trapMs : Number.POSITIVE_INFINITY;
-  let rows = lost?.aborted ? [] : await tree.list();
+  const isLost = (): boolean => lost?.aborted === true;
+  let rows = isLost() ? [] : await tree.list();
   const root = rows.find(({ id }) => id === options.root);
   if (root === undefined) return stopAll(options, oldUntilMs, []);
   const steps = new Set(rows.filter((row) => row !== root).map(nameOf));
   const isRootRunning = (): boolean => rows.some((row) => nameOf(row) === nameOf(root));
   terminate(table, root);
-  while (isRootRunning() && time.nowMs() < endMs && !lost?.aborted) {
+  while (isRootRunning() && time.nowMs() < endMs && !isLost()) {
     await time.pause(pollMs, never);
     rows = await tree.list();
   }
   const withRemainingGrace = { ...options, graceMs: endMs - time.nowMs() };
-  if (lost?.aborted) return stopAll(withRemainingGrace, Number.POSITIVE_INFINITY, [root]);
+  if (isLost()) return stopAll(withRemainingGrace, Number.POSITIVE_INFINITY, [root]);
   // A step that was spared still needs its time to clean up, and a shell runs its trap only after that step.
   const hasSparedStep = rows.some((row) => steps.has(nameOf(row)));
   return stopAll(hasSparedStep ? options : withRemainingGrace, oldUntilMs, [root]);
@@ -59,7 +60,11 @@ export async function stopTree(options: StopOptions): Promise<void> {
  * What a process starts after its SIGTERM is taken for its cleanup, and is left alone during the grace period while that parent runs.
  * After Ctrl-C, a descendant that handles SIGINT has half of the grace period for that, because SIGTERM would abort its handler.
  */
-async function stopAll(options: StopOptions, oldUntilMs: number, signalled: readonly ProcessRow[]): Promise<void> {
+async function stopAll(
+  options: StopOptions,
+  oldUntilMs: number,
+  signalled: readonly ProcessRow[],
+): Promise<void> {
   const { tree, table, graceMs, interruptedRoot, time, tell } = options;
   const startMs = time.nowMs();
   let first: ReadonlySet<string> | null = null;

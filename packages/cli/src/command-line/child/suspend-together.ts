@@ -2,7 +2,11 @@ import { messageOf } from '../cli-error.ts';
 import type { StopOptions } from './stop-tree.ts';
 
 /** Passes SIGTSTP on to a command until disposal. A suspended process renews no lease, so its command must not work on. */
-export function suspendTogether({ tree, table, tell }: Pick<StopOptions, 'tree' | 'table' | 'tell'>): Disposable {
+export function suspendTogether({
+  tree,
+  table,
+  tell,
+}: Pick<StopOptions, 'tree' | 'table' | 'tell'>): Disposable {
   let isSuspending = false;
   let isDisposed = false;
   const suspend = async (): Promise<void> => {

@@ -119,7 +119,10 @@ function toTtlOption({ ttl }: OwnershipOptions): { ttlSeconds?: number } {
 
 function toWaitOptions(options: OwnershipOptions): { ttlSeconds?: number; waitMs?: number } {
   const { wait } = options;
-  return { ...toTtlOption(options), ...(wait === undefined ? {} : { waitMs: parseDuration('--wait', wait) }) };
+  return {
+    ...toTtlOption(options),
+    ...(wait === undefined ? {} : { waitMs: parseDuration('--wait', wait) }),
+  };
 }
 
 async function lead(

@@ -43,7 +43,10 @@ export function addStatus(program: Command, cli: Invocation): void {
     .option('--json', 'print JSON, with ids in hexadecimal');
   withConnection(command).action(async (options: RequestOptions) => {
     // A short timeout: one member that does not answer must not delay the table for long.
-    const call = { timeoutMs: parseDuration('--timeout', options.timeout ?? '3s'), signal: cli.context.signal };
+    const call = {
+      timeoutMs: parseDuration('--timeout', options.timeout ?? '3s'),
+      signal: cli.context.signal,
+    };
     const survey = new Survey(cli, options, call);
     const { members, others } = await survey.all((client, url) => client.release(url, call));
     const [identity, ...rest] = checkIdentity(members, others);

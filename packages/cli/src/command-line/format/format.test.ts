@@ -62,7 +62,11 @@ test('parses durations and counts', () => {
   assert.equal(parseDuration('--grace', '0', 0), 0);
   assert.throws(() => parseTtl('--ttl', '0'), /--ttl must be a duration, not "0"/);
   for (const text of ['', '0', '5x', '-1s', '1e3', '100h']) {
-    assert.throws(() => parseDuration('--wait', text), { name: 'CliError', exitCode: 2, message: /^--wait: / }, text);
+    assert.throws(
+      () => parseDuration('--wait', text),
+      { name: 'CliError', exitCode: 2, message: /^--wait: / },
+      text,
+    );
   }
   assert.equal(parseCount('--limit', '10'), 10);
   for (const text of ['', '-1', '1.5', '0x10', '99999999999999999']) {
