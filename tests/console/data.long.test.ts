@@ -148,7 +148,7 @@ describe('the data page', { skip: noBrowser }, () => {
     assert.deepEqual(contents[1], contents[0]);
   });
 
-  test('a TTL travels through export, import and copy, and the keys of granted leases only on demand', async () => {
+  test('a TTL travels through export, import and copy, and so do the keys of granted leases', async () => {
     const { client } = cluster;
     await client.put('codes/once', '1234', { ttlSeconds: 3_600 });
     await client.put('codes/lock', '', { lease: (await client.createLease({ ttlSeconds: 3_600 })).id });
@@ -157,14 +157,11 @@ describe('the data page', { skip: noBrowser }, () => {
     await press(page, 'Copy to…');
     await page.getByLabel('Prefix of the copies').fill('codes/copied/');
     await press(page, 'Compare');
-    await page.getByText('Left out: 1 key of granted leases').waitFor();
-    await press(page, 'Copy 1 key');
+    await page.getByText('Included: 1 key of granted leases').waitFor();
+    await press(page, 'Copy 2 keys');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
 
     await press(page, 'Export');
-    await press(page, 'Download codes.jsonl');
-    await page.getByText('Left out: 1 key of granted leases').waitFor();
-    await page.getByLabel('Include the keys of granted leases').check();
     await browser.capture(page, 'data-export');
     const downloading = page.waitForEvent('download');
     await press(page, 'Download codes.jsonl');
@@ -174,11 +171,11 @@ describe('the data page', { skip: noBrowser }, () => {
 
     await press(page, 'Import');
     await client.deleteRange({ prefix: 'codes/' });
+    await client.put('codes/once', '1234', { ttlSeconds: 86_400 });
     await page.locator('input[type=file]').setInputFiles(file);
-    await page.getByText('Left out: 1 key of granted leases').waitFor();
-    await page.getByText('New: 2 keys').waitFor();
-    await page.getByLabel('Include the 1 key of granted leases').check();
-    await press(page, 'Import 3 keys');
+    await page.getByText('New: 3 keys').waitFor();
+    await page.getByLabel('Overwrite them').check();
+    await press(page, 'Import 4 keys');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     for (const key of ['codes/once', 'codes/copied/once', 'codes/lock']) {
       const left = await client.ttl(key);
@@ -204,7 +201,7 @@ describe('the data page', { skip: noBrowser }, () => {
     await press(page, 'Copy 299 keys');
     await page.getByText('somebody has changed one of these keys').waitFor();
     await page.getByText('With these values already: 256 keys').waitFor();
-    await page.getByText('With other values now: 2 keys').waitFor();
+    await page.getByText('With another value or expiry now: 2 keys').waitFor();
     await page.getByLabel('Overwrite them').check();
     await press(page, 'Copy 44 keys');
     await page.getByRole('dialog').waitFor({ state: 'detached' });

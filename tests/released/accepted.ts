@@ -58,19 +58,36 @@ function outageMessage(release: string, owner: string): AcceptedDifference {
   };
 }
 
+const includedNote = '/Included: 1 key of granted leases/';
+
+function exportNote(release: string, replace: string): AcceptedDifference {
+  return {
+    releases: [release],
+    file: 'commands/first-day.long.test.ts',
+    kind: 'no-promise',
+    reason: 'The note of `export` on the keys of granted leases says what happens to them today.',
+    tests: { 'commands take a lease id in both printed forms': [{ replace, with: includedNote }] },
+  };
+}
+
 /** The changes of behaviour come first, then the wrong results, and then the details that are no promise. */
 export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
-    releases: ['0.3.0'],
-    file: 'commands/first-day.long.test.ts',
+    releases: ['0.4.0'],
+    file: 'commands/export.test.ts',
     kind: 'changed-behaviour',
     reason:
-      '`export` leaves out the keys of granted leases unless it gets `--include-leased`. ' +
-      'A script that copies or saves such keys gets fewer keys, with a note and the exit code 0. ' +
-      'The change was made because an import made locks permanent, and nobody renews an imported lease.',
+      '`export` and `import` move the keys of granted leases without `--include-leased`, as in 0.3.0. ' +
+      'A script that relied on their absence gets copies that expire with the rest of their lease. ' +
+      'The change was made because an export from etcd or 0.3.0 lost every expiring key, and exited with 0.',
     tests: {
-      'commands take a lease id in both printed forms': [
-        { replace: '/1 key with a lease will not expire/', with: '/Left out: 1 key of granted leases/' },
+      'keys of granted leases travel only if both commands are asked, and then expire': [
+        { replace: 'usual.stdout,', with: "usual.stdout.replace(/^.*a.lock.*\\n/, '')," },
+        { replace: '/^Left out: 1 key of granted leases.*--include-leased/', with: includedNote },
+        { replace: 'created: 1', with: 'created: 2' },
+        { replace: 'leased: 1', with: 'leased: 0' },
+        { replace: '/^Left out: 1 key of granted leases/', with: '/^$/' },
+        { replace: "equal(await client.get('a/lock')", with: "notEqual(await client.get('a/lock')" },
       ],
     },
   },
@@ -131,8 +148,8 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     file: 'commands/undo.long.test.ts',
     kind: 'changed-behaviour',
     reason:
-      '`undo` brings a key whose TTL has not run out back with its original expiry, even if it gets `--ttl`. ' +
-      'A script that gave such keys a new TTL with that option no longer does. ' +
+      '`undo` brings a key whose TTL has not run out back with its original expiry, if that is later than `--ttl`. ' +
+      'A script that shortened the life of such keys with that option no longer does. ' +
       'The change was made because `undo` without the option left these keys out and exited with 0, unlike in 0.2.0.',
     tests: {
       'a deleted or overwritten key with a TTL comes back with a new one': [
@@ -335,6 +352,8 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   }),
   highestClusterVersion('0.3.0', 4),
   highestClusterVersion('0.4.0', 5),
+  exportNote('0.3.0', '/1 key with a lease will not expire/'),
+  exportNote('0.4.0', '/Left out: 1 key of granted leases.*--include-leased/'),
   outageMessage('0.2.0', 'another client is the owner'),
   outageMessage('0.3.0', 'the name has another owner'),
   {

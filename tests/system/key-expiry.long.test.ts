@@ -82,13 +82,9 @@ async function restored(owned: AsyncDisposableStack, ...command: readonly string
   return { client };
 }
 
-async function exported(
-  from: QuorateClient,
-  to: QuorateClient,
-  ...flags: readonly string[]
-): Promise<Arrival> {
-  const file = await quorate(from, ['export', patience, ...flags]);
-  return paused(() => quorate(to, ['import', patience, ...flags], file).then(() => to));
+async function exported(from: QuorateClient, to: QuorateClient): Promise<Arrival> {
+  const file = await quorate(from, ['export', patience]);
+  return paused(() => quorate(to, ['import', patience], file).then(() => to));
 }
 
 /** Measures a move during which the TTL stands still. */
@@ -113,7 +109,7 @@ const ways: readonly Way[] = [
     name: 'export from etcd, and import',
     startsIn: 'etcd',
     skip: noEtcd,
-    move: async (owned) => exported(etcd, await startNew(owned), '--include-leased'),
+    move: async (owned) => exported(etcd, await startNew(owned)),
   },
   {
     name: 'a restore from a snapshot',

@@ -4,18 +4,26 @@ import type { LineExpiry } from './line-expiry.ts';
 export type LeaseEnd = {
   /** Rounded down. */
   readonly remainingSeconds: number;
+  readonly grantedSeconds: number;
   /** Whether it is only the TTL of keys. etcd and the releases before 0.4.0 never say so. */
   readonly isForKeys: boolean;
 };
 
-/** The cluster that is exported. `Entry` is a key with its value, as the caller's client has it. */
-export type ExpirySource<Entry> = {
-  /** 0 for none. */
-  leaseOf(entry: Entry): bigint;
+/** A lease with its end by the cluster's date. */
+export type DatedLease = LeaseEnd & { readonly endMs: number };
+
+/** A cluster that is asked for its leases. */
+export type LeaseSource = {
   /** The cluster's present date, in milliseconds since 1970. */
   dateMs(): Promise<number>;
   /** Leaves out the leases that have ended. */
   readLeases(ids: readonly bigint[]): Promise<ReadonlyMap<bigint, LeaseEnd>>;
+};
+
+/** The cluster that is exported. `Entry` is a key with its value, as the caller's client has it. */
+export type ExpirySource<Entry> = LeaseSource & {
+  /** 0 for none. */
+  leaseOf(entry: Entry): bigint;
   /** The present entries of these keys in the same order, with null for those that are gone. */
   readAgain(entries: readonly Entry[]): Promise<readonly (Entry | null)[]>;
 };
@@ -29,17 +37,12 @@ const askedMax = 250;
 
 /** Finds out when the keys of an export end, a page at a time, and counts what it leaves out. */
 export class ExpiryReader<Entry> {
-  /**
-   * `leased` counts the keys of granted leases, whether they are left out or not. `unsettled` counts the keys
-   * that were left out because they got new leases too fast.
-   */
+  /** `leased` counts the keys of granted leases. `unsettled` counts the keys that were left out because they got new leases too fast. */
   readonly counts = { leased: 0, unsettled: 0 };
   readonly #source: ExpirySource<Entry>;
-  readonly #includesLeased: boolean;
 
-  constructor(source: ExpirySource<Entry>, includesLeased: boolean) {
+  constructor(source: ExpirySource<Entry>) {
     this.#source = source;
-    this.#includesLeased = includesLeased;
   }
 
   /**
@@ -51,16 +54,20 @@ export class ExpiryReader<Entry> {
     const found: (ExpiringEntry<Entry> | null)[] = page.map(() => null);
     let open = page.map((entry, index) => ({ entry, index }));
     for (let reads = 1; open.length > 0; reads += 1) {
-      const expiries = await this.#expiriesOf(open.map(({ entry }) => source.leaseOf(entry)));
+      const leases = await readDatedLeases(
+        source,
+        open.map(({ entry }) => source.leaseOf(entry)),
+      );
       const ended: typeof open = [];
       for (const { entry, index } of open) {
         const lease = source.leaseOf(entry);
-        const expiry = expiries.get(lease);
+        const dated = leases.get(lease);
         if (lease === 0n) found[index] = { entry, expiry: null };
-        else if (expiry === undefined) ended.push({ entry, index });
+        else if (dated === undefined) ended.push({ entry, index });
         else {
-          if (expiry.isLeased) this.counts.leased += 1;
-          if (!expiry.isLeased || this.#includesLeased) found[index] = { entry, expiry };
+          const { endMs, remainingSeconds: ttlSeconds, isForKeys } = dated;
+          if (!isForKeys) this.counts.leased += 1;
+          found[index] = { entry, expiry: { endMs, ttlSeconds, isLeased: !isForKeys } };
         }
       }
       const present = ended.length === 0 ? [] : await source.readAgain(ended.map(({ entry }) => entry));
@@ -73,18 +80,20 @@ export class ExpiryReader<Entry> {
     }
     return found.filter((each) => each !== null);
   }
+}
 
-  async #expiriesOf(leases: readonly bigint[]): Promise<ReadonlyMap<bigint, LineExpiry>> {
-    const ids = [...new Set(leases)].filter((id) => id !== 0n);
-    const expiries = new Map<bigint, LineExpiry>();
-    for (let start = 0; start < ids.length; start += askedMax) {
-      // The date is read first, so that a slow answer cannot prolong a key.
-      const dateMs = Math.floor(await this.#source.dateMs());
-      for (const [id, end] of await this.#source.readLeases(ids.slice(start, start + askedMax))) {
-        const { remainingSeconds: ttlSeconds, isForKeys } = end;
-        expiries.set(id, { endMs: dateMs + ttlSeconds * 1000, ttlSeconds, isLeased: !isForKeys });
-      }
-    }
-    return expiries;
+/** Leaves out 0, and the leases that have ended. */
+export async function readDatedLeases(
+  source: LeaseSource,
+  leases: readonly bigint[],
+): Promise<ReadonlyMap<bigint, DatedLease>> {
+  const ids = [...new Set(leases)].filter((id) => id !== 0n);
+  const dated = new Map<bigint, DatedLease>();
+  for (let start = 0; start < ids.length; start += askedMax) {
+    // The date is read first, so that a slow answer cannot prolong a key.
+    const dateMs = Math.floor(await source.dateMs());
+    for (const [id, end] of await source.readLeases(ids.slice(start, start + askedMax)))
+      dated.set(id, { ...end, endMs: dateMs + end.remainingSeconds * 1000 });
   }
+  return dated;
 }

@@ -1,3 +1,6 @@
+import { parseAbsolute, parseEpoch } from '../dates/absolute-time.ts';
+import { timeFields } from '../dates/time-fields.ts';
+
 /** How the key of an exported line ends. The command and the console share it, so that their files have one format. */
 export type LineExpiry = {
   /** The end in milliseconds since 1970, by the date of the exporting cluster. Null if the line has only `ttlSeconds`. */
@@ -13,7 +16,8 @@ export const expiryFieldNames: readonly string[] = ['expiresAt', 'ttlSeconds', '
 
 /** The largest TTL that a cluster grants. */
 const ttlMaxSeconds = 9_000_000_000;
-/** RFC 3339, or with a zone as `date +%z` prints it. A date without a zone would depend on the importing host. */
+const dateMaxLength = 200;
+/** RFC 3339, or with a zone as `date +%z` prints it. Here any offset is valid, even one that no zone has. */
 const datePattern = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:?\d\d)$/i;
 
 /** A key that does not expire has no fields. */
@@ -27,7 +31,7 @@ export function toExpiryFields(expiry: LineExpiry | null): Readonly<Record<strin
   };
 }
 
-/** Null if the line's key does not expire. Throws a RangeError that says which field is wrong, and does not quote it. */
+/** Null if the line's key does not expire. Throws a RangeError that says which field is wrong. */
 export function parseExpiryFields(fields: Readonly<Record<string, unknown>>): LineExpiry | null {
   // jq writes null for a field that a line lacks.
   const { expiresAt = null, ttlSeconds = null, leased = null } = fields;
@@ -63,7 +67,26 @@ function parseDate(text: unknown): number {
   );
   // `Date.parse` takes 30 February for a day in March.
   if (!Number.isNaN(ms) && new Date(day).toISOString().startsWith(day)) return ms;
-  throw new RangeError('expiresAt is not a date with a time zone, like "2030-01-31T12:00:00Z"');
+  if (typeof text !== 'string') throw wrongDate('is not a string');
+  if (text.length > dateMaxLength) throw wrongDate('is too long');
+  const words = text.split(/\s/).filter((word) => word !== '');
+  return parseOtherDate(words.join(' ').replaceAll('\u2212', '-'));
+}
+
+/** The forms of `--at`, except those whose meaning would depend on the importing host or on the day of the import. */
+function parseOtherDate(text: string): number {
+  const epochMs = parseEpoch(text);
+  if (epochMs !== null) return epochMs;
+  const fields = timeFields(text);
+  if (fields !== null && fields.year === undefined) throw wrongDate('has no year');
+  if (fields !== null && fields.zone === undefined) throw wrongDate('has no zone');
+  return parseAbsolute(text, { nowMs: 0, zone: 'UTC' }, wrongDate);
+}
+
+function wrongDate(problem: string): RangeError {
+  return new RangeError(
+    `expiresAt is not a date with a time zone, like "2030-01-31T12:00:00Z": it ${problem}`,
+  );
 }
 
 function parseSeconds(seconds: unknown): number {

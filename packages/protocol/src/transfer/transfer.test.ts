@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { compareExisting } from './existing-key.ts';
 import { ExpiryReader, type ExpirySource } from './expiry-reader.ts';
 import { parseExpiryFields, secondsLeft, toExpiryFields } from './line-expiry.ts';
 import { majorityDateMs } from './majority-date.ts';
@@ -52,7 +53,9 @@ function sourceOf(present: (entry: Entry) => Entry | null): ExpirySource<Entry> 
     leaseOf: ({ lease }) => lease,
     dateMs: async () => noon,
     readLeases: async (ids) =>
-      new Map(living(ids).map((id) => [id, { remainingSeconds: 9, isForKeys: id === 1n }])),
+      new Map(
+        living(ids).map((id) => [id, { remainingSeconds: 9, grantedSeconds: 10, isForKeys: id === 1n }]),
+      ),
     readAgain: async (entries) => entries.map(present),
   };
 }
@@ -70,23 +73,59 @@ test('a key whose lease has ended since the revision of the export is taken as i
     code: 1n,
   });
   const ttl = { endMs: noon + 9_000, ttlSeconds: 9, isLeased: false };
-  for (const includesLeased of [false, true]) {
-    const reader = new ExpiryReader(source, includesLeased);
-    const found = await reader.read(page.map(([key, lease]) => ({ key, lease })));
-    const lock = includesLeased ? [['lock', { ...ttl, isLeased: true }]] : [];
-    assert.deepEqual(
-      found.map(({ entry, expiry }) => [entry.key, expiry]),
-      [['slid', ttl], ['plain', null], ...lock, ['persisted', null], ['code', ttl]],
-    );
-    assert.deepEqual(reader.counts, { leased: 1, unsettled: 0 });
-  }
+  const reader = new ExpiryReader(source);
+  const found = await reader.read(page.map(([key, lease]) => ({ key, lease })));
+  const lock = ['lock', { ...ttl, isLeased: true }];
+  assert.deepEqual(
+    found.map(({ entry, expiry }) => [entry.key, expiry]),
+    [['slid', ttl], ['plain', null], lock, ['persisted', null], ['code', ttl]],
+  );
+  assert.deepEqual(reader.counts, { leased: 1, unsettled: 0 });
 });
 
 test('a key that always has another lease is counted, and not read for ever', async () => {
-  const reader = new ExpiryReader(
-    sourceOf(({ key, lease }) => ({ key, lease: lease + 1n })),
-    false,
-  );
+  const reader = new ExpiryReader(sourceOf(({ key, lease }) => ({ key, lease: lease + 1n })));
   assert.deepEqual(await reader.read([{ key: 'hot', lease: 3n }]), []);
   assert.equal(reader.counts.unsettled, 1);
+});
+
+test('an end is any date that has one meaning on every host and day', () => {
+  for (const expiresAt of [
+    '2030-01-31 12:00:00+00',
+    '2030-01-31 07:00:00.000000-05',
+    '2030-01-31T12:00Z',
+    '2030-01-31 13:00:00 +0100 CET',
+    '2030-01-31 13:00 Europe/Berlin',
+    'Thu, 31 Jan 2030 12:00:00 GMT',
+    'Thu Jan 31 12:00:00 UTC 2030',
+    '2030-01-31T12:07:00+00:07',
+    `@${noon / 1000}`,
+  ])
+    assert.equal(parseExpiryFields({ expiresAt })?.endMs, noon, expiresAt);
+  for (const expiresAt of ['12:00 UTC', 'Jan 31 12:00 UTC', '01/02/2030 12:00 UTC', '2030-01-31 12:00 CST'])
+    assert.throws(() => parseExpiryFields({ expiresAt }), /expiresAt is not a date/, expiresAt);
+});
+
+test('a key has the expiry of its line if it ends then, or if it got the seconds of a line without a date', () => {
+  const leases = new Map([
+    [1n, { endMs: noon + 40_000, remainingSeconds: 40, grantedSeconds: 60, isForKeys: true }],
+  ]);
+  for (const [endMs, ttlSeconds, expected] of [
+    [noon + 41_000, 90, 'same'],
+    [noon + 60_000, 60, 'different'],
+    [noon + 20_000, 60, 'different'],
+    [null, 60, 'same'],
+    [noon + hourMs, 60, 'same'],
+    [null, 600, 'different'],
+    [null, 10, 'different'],
+  ] as const) {
+    const existing = {
+      key: 'k',
+      lease: 1n,
+      hasSameValue: true,
+      expiry: { endMs, ttlSeconds, isLeased: false },
+    };
+    assert.equal(compareExisting(existing, leases, noon), expected, `${endMs} ${ttlSeconds}`);
+    assert.equal(compareExisting(existing, new Map(), noon), 'different');
+  }
 });

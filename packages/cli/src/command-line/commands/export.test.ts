@@ -24,27 +24,44 @@ async function quorate(line: string, stdin = ''): Promise<CommandResult> {
 
 const lineOf = (key: string, fields: object): string => `${JSON.stringify({ key, value: '', ...fields })}\n`;
 
-test('keys of granted leases travel only if both commands are asked, and then expire', async () => {
-  await client.put('a/lock', '', { lease: (await client.createLease({ ttlSeconds: hour })).id });
+test('keys of granted leases travel with their mark, and then expire', async () => {
+  await client.put('a/session', '', { lease: (await client.createLease({ ttlSeconds: hour })).id });
   await client.put('a/plain', '');
-  const usual = await quorate('export a/');
-  assert.equal(usual.stdout, lineOf('a/plain', {}));
-  assert.match(usual.stderr, /^Left out: 1 key of granted leases.*--include-leased/);
-  const { stdout: file } = await quorate('export a/ --include-leased');
-  await client.deleteRange({ prefix: 'a/' });
-  const careful = await quorate('import --json', file);
-  assert.deepEqual(JSON.parse(careful.stdout), {
-    created: 1,
-    overwritten: 0,
-    unchanged: 0,
-    expired: 0,
-    leased: 1,
-  });
-  assert.match(careful.stderr, /^Left out: 1 key of granted leases/);
-  assert.equal(await client.get('a/lock'), null);
+  for (const option of ['', ' --include-leased']) {
+    const { stdout: file } = await quorate(`export a/${option}`);
+    if (option === '') assert.match(file, /"a\/session".*"expiresAt".*"leased":true/);
+    await client.deleteRange({ prefix: 'a/' });
+    const { stdout } = await quorate(`import --json${option}`, file);
+    assert.deepEqual(JSON.parse(stdout), { created: 2, overwritten: 0, unchanged: 0, expired: 0, leased: 0 });
+    const left = await client.ttl('a/session');
+    assert(left !== null && left <= hour, `${left}`);
+  }
+});
+
+test('an import takes no key from a live lease, unless it is asked to overwrite another value', async () => {
+  const { id: lease } = await client.createLease({ ttlSeconds: hour });
+  const values = { [`h/lock/${lease.toString(16)}`]: '', 'h/service': '', 'h/leader': 'another' };
+  const keys = Object.keys(values);
+  for (const key of keys) await client.put(key, values[key], { lease });
+  const file = keys
+    .map((key, index) => lineOf(key, index === 0 ? {} : { ttlSeconds: 2 * hour, leased: true }))
+    .join('');
+  const areHeld = async () => (await client.getMany(keys)).map((entry) => entry?.lease === lease);
+  assert.match((await quorate('import', file)).stderr, /^Left out: 1 key.*\nAnother expiry.*2 keys/);
+  assert.deepEqual(await areHeld(), [true, true, true]);
   await quorate('import --include-leased', file);
-  const left = await client.ttl('a/lock');
-  assert(left !== null && left <= hour, `${left}`);
+  assert.deepEqual(await areHeld(), [true, true, false]);
+});
+
+test("a key that has the file's value gets the file's expiry", async () => {
+  const ttls = { 'e/permanent': Infinity, 'e/longer': 9 * hour, 'e/shorter': hour };
+  for (const [key, ttlSeconds] of Object.entries(ttls))
+    await client.put(key, '', ttlSeconds === Infinity ? {} : { ttlSeconds });
+  const { stdout: file } = await quorate('export e/');
+  for (const key of Object.keys(ttls)) await client.expire(key, 5 * hour);
+  assert.equal((await quorate('import', file)).stdout, '0 keys created, 3 overwritten, 0 unchanged\n');
+  for (const [key, seconds] of Object.entries(ttls))
+    assert.equal(Math.round((await client.ttl(key))! / hour), seconds / hour, key);
 });
 
 test('an import leaves out what has expired, ends a permanent copy, and renews nothing the second time', async () => {

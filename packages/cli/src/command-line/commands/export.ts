@@ -15,13 +15,15 @@ const exportDescription = `Prints keys as they are at one revision, in the forma
 
 A key with a TTL also has "expiresAt", by the cluster's date, and the "ttlSeconds" that it has left. If it gets a new TTL during the export, it is printed as it is then.
 
-Keys of granted leases, such as locks, elections and registrations, are left out and counted. With --include-leased they are printed with the end of their lease and "leased":true. etcd and releases before 0.4.0 do not tell a TTL from a granted lease, so there all expiring keys need that option.
+Keys of granted leases, such as locks and registrations, are printed with the end of their lease and "leased":true. etcd and releases before 0.4.0 do not tell a TTL from a granted lease, so there all expiring keys have that mark.
 
 History and users are left out. For a backup, use "snapshot save".`;
 
-const importDescription = `Writes the keys of a file from "export" or the console. It checks the format of the whole file first, skips keys that already have their value, and deletes nothing. It never asks. If it has overwritten keys, it shows the undo command at a terminal.
+const importDescription = `Writes the keys of a file from "export" or the console. It checks the format of the whole file first, skips keys that already have their value and expiry, and deletes nothing. It never asks. If it has overwritten keys, it shows the undo command at a terminal.
 
-A key with a TTL gets the time that is left until its "expiresAt", by the cluster's date, and at most its "ttlSeconds". Keys that have expired are left out and counted. So are keys of granted leases, unless --include-leased gives them the rest of their lease as a TTL.
+A key with a TTL gets the time that is left until its "expiresAt", by the cluster's date, and at most its "ttlSeconds". Keys that have expired are left out and counted. A line without an expiry makes its key permanent.
+
+A key of a granted lease gets the rest of that lease as a TTL. If the key belongs to a live granted lease now, such as a lock that is held, it stays as it is.
 
 It writes in several transactions. If it is interrupted, run it again.`;
 
@@ -33,23 +35,18 @@ export function addExport(program: Command, cli: Invocation): void {
     .command('export')
     .summary('export keys as JSON Lines')
     .description(exportDescription)
-    .option('--include-leased', 'also print the keys of granted leases, such as locks');
+    .option('--include-leased', 'has no effect: the keys of granted leases are always printed');
   withConnection(withKeyRange(command)).action(
-    async (
-      key: string | undefined,
-      end: string | undefined,
-      options: RequestOptions & KeyRangeOptions & LeasedOption,
-    ) => {
+    async (key: string | undefined, end: string | undefined, options: RequestOptions & KeyRangeOptions) => {
       const isChosen = end !== undefined || options.prefix || options.fromKey || options.all;
       const implied = isChosen ? {} : { all: key === undefined, prefix: key !== undefined };
       const range = toKeyRange(key, end, { ...options, ...implied });
-      const includesLeased = options.includeLeased === true;
       const counts = await cli.request(options, async (client, call) => {
-        const keys = new KeyExport(client, call, includesLeased);
+        const keys = new KeyExport(client, call);
         for await (const lines of keys.text(range)) await cli.write(lines);
         return keys.counts;
       });
-      for (const note of exportNotes(counts, includesLeased)) cli.context.stderr.write(`${note}\n`);
+      for (const note of exportNotes(counts)) cli.context.stderr.write(`${note}\n`);
     },
   );
 }
@@ -62,7 +59,7 @@ export function addImport(program: Command, cli: Invocation): void {
     .summary('import keys from an export')
     .description(importDescription)
     .argument('[file]', 'the file; if it is - or missing, standard input is read')
-    .option('--include-leased', 'also write the keys of granted leases, which then expire')
+    .option('--include-leased', 'also overwrite keys of live granted leases that have another value')
     .option('--yes', 'do not show the undo command')
     .option('--json', 'print JSON');
   withConnection(command).action(
@@ -85,23 +82,22 @@ export function addImport(program: Command, cli: Invocation): void {
   );
 }
 
-function exportNotes({ leased, unsettled }: KeyExport['counts'], includesLeased: boolean): readonly string[] {
-  const keys = `${counted(leased, 'key')} of granted leases, such as locks`;
+function exportNotes({ leased, unsettled }: KeyExport['counts']): readonly string[] {
   const notes = [
-    leased > 0 && includesLeased && `Included: ${keys}. The import needs --include-leased, too.`,
     leased > 0 &&
-      !includesLeased &&
-      `Left out: ${keys}. Add --include-leased to export them. In etcd and in releases before 0.4.0, a key's TTL counts as such a lease.`,
+      `Included: ${counted(leased, 'key')} of granted leases. Nobody renews an imported copy, so it expires.`,
     unsettled > 0 && `Left out: ${counted(unsettled, 'key')} whose TTL changed too often to be read.`,
   ];
   return notes.filter((note) => note !== false);
 }
 
-function importNotes({ expired, leased }: ImportCounts): readonly string[] {
+function importNotes({ expired, leased, otherEnd }: ImportCounts): readonly string[] {
   const notes = [
     expired > 0 && `Left out: ${counted(expired, 'key')} whose time has passed, by the date of this cluster.`,
     leased > 0 &&
-      `Left out: ${counted(leased, 'key')} of granted leases, such as locks. Add --include-leased to import them with the rest of their time.`,
+      `Left out: ${counted(leased, 'key')} of granted leases that are alive here, with other values. Add --include-leased to overwrite them, which takes a lock from its owner.`,
+    otherEnd > 0 &&
+      `Another expiry than in the file: ${counted(otherEnd, 'key')} of granted leases that are alive here. To give such a key the file's expiry, delete it and import again.`,
   ];
   return notes.filter((note) => note !== false);
 }

@@ -78,10 +78,7 @@ test('commands take a lease id in both printed forms', async () => {
     for (const stdin of [json, `if\nlease leased = ${id}\nthen\nget a`])
       assert.equal(JSON.parse((await quorate('txn --json', { stdin })).stdout).succeeded, true);
   }
-  assert.match(
-    (await quorate('export leased')).stderr,
-    /Left out: 1 key of granted leases.*--include-leased/,
-  );
+  assert.match((await quorate('export leased')).stderr, /Included: 1 key of granted leases/);
 });
 
 test('import restores an export byte for byte, and writes nothing of a wrong file', async () => {

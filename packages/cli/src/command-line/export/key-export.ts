@@ -1,7 +1,8 @@
 import type { CallOptions, KeyRange, KeyValue, QuorateClient } from '@quorate/client';
-import { ExpiryReader, type LeaseEnd } from '@quorate/protocol/internal/transfer';
+import { ExpiryReader } from '@quorate/protocol/internal/transfer';
 import { ClusterClock } from '../connection/cluster-clock.ts';
 import { toExportedLine } from '../format/exported-lines.ts';
+import { leaseSourceOf } from './lease-source.ts';
 
 /** The leases of a page are asked for together, so that no key waits for a round trip of its own. */
 const pageMaxKeys = 500;
@@ -13,24 +14,20 @@ export class KeyExport {
   readonly #call: CallOptions;
   readonly #reader: ExpiryReader<KeyValue>;
 
-  constructor(client: QuorateClient, call: CallOptions, includesLeased: boolean) {
+  constructor(client: QuorateClient, call: CallOptions) {
     this.#client = client;
     this.#call = call;
     const clock = new ClusterClock(client, call);
     const many = { ...call, chunked: true };
-    this.#reader = new ExpiryReader<KeyValue>(
-      {
-        leaseOf: ({ lease }) => lease,
-        dateMs: () => clock.dateMs(),
-        readLeases: (ids) => this.#readLeases(ids),
-        readAgain: (entries) =>
-          client.getMany(
-            entries.map(({ key }) => key),
-            many,
-          ),
-      },
-      includesLeased,
-    );
+    this.#reader = new ExpiryReader<KeyValue>({
+      leaseOf: ({ lease }) => lease,
+      ...leaseSourceOf(client, call, clock),
+      readAgain: (entries) =>
+        client.getMany(
+          entries.map(({ key }) => key),
+          many,
+        ),
+    });
   }
 
   get counts(): ExpiryReader<KeyValue>['counts'] {
@@ -54,14 +51,5 @@ export class KeyExport {
   async #linesOf(page: readonly KeyValue[]): Promise<string> {
     const found = await this.#reader.read(page);
     return found.map(({ entry: { key, value }, expiry }) => toExportedLine({ key, value, expiry })).join('');
-  }
-
-  async #readLeases(ids: readonly bigint[]): Promise<ReadonlyMap<bigint, LeaseEnd>> {
-    const statuses = await Promise.all(ids.map((id) => this.#client.leaseStatus(id, this.#call)));
-    return new Map(
-      statuses
-        .filter((status) => status !== null)
-        .map(({ id, remainingSeconds, forKeys }) => [id, { remainingSeconds, isForKeys: forKeys === true }]),
-    );
   }
 }

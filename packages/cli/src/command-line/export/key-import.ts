@@ -1,16 +1,34 @@
-import { type CallOptions, operation, type QuorateClient, QuorateError } from '@quorate/client';
-import { secondsLeft } from '@quorate/protocol/internal/transfer';
+import {
+  type CallOptions,
+  type KeyValue,
+  operation,
+  type QuorateClient,
+  QuorateError,
+} from '@quorate/client';
+import {
+  compareExisting,
+  type ExistingKey,
+  importedTtlMaxSeconds,
+  leasesToCompare,
+  readDatedLeases,
+  secondsLeft,
+} from '@quorate/protocol/internal/transfer';
 import type { ExportedEntry } from '../format/exported-lines.ts';
 import type { Change } from '../undo/undo-hint.ts';
+import { leaseSourceOf } from './lease-source.ts';
 
 /** The default of `--max-txn-ops`, and well below that of `--max-request-bytes`. */
 const stepMaxKeys = 128;
 const stepMaxBytes = 1024 ** 2;
-/** The client takes no longer TTL. That is 68 years. */
-const ttlMaxSeconds = 2_147_483_647;
 
-/** What an import does with the keys of a file. `leased` counts those of granted leases that it leaves out. */
-export type ImportCounts = Record<'created' | 'overwritten' | 'unchanged' | 'expired' | 'leased', number>;
+/**
+ * What an import does with the keys of a file. Two counts are of keys that stay with a live granted lease: `leased` for those
+ * with another value, and `otherEnd` for those among the unchanged that have only another expiry.
+ */
+export type ImportCounts = Record<
+  'created' | 'overwritten' | 'unchanged' | 'expired' | 'leased' | 'otherEnd',
+  number
+>;
 
 type Write = { readonly entry: ExportedEntry; readonly outcome: 'created' | 'overwritten' };
 /** `seconds` is null for a key that does not expire. */
@@ -19,7 +37,14 @@ type Put = { readonly key: Uint8Array; readonly value: Uint8Array; readonly seco
 /** Writes the entries of a file to a cluster, each with the time that it has left. */
 export class KeyImport {
   /** What `plan` expects, and after `write` what has happened. */
-  readonly counts: ImportCounts = { created: 0, overwritten: 0, unchanged: 0, expired: 0, leased: 0 };
+  readonly counts: ImportCounts = {
+    created: 0,
+    overwritten: 0,
+    unchanged: 0,
+    expired: 0,
+    leased: 0,
+    otherEnd: 0,
+  };
   readonly #client: QuorateClient;
   readonly #call: CallOptions;
   readonly #clock: { dateMs(): Promise<number> };
@@ -34,27 +59,33 @@ export class KeyImport {
     this.#clock = clock;
   }
 
-  /** Compares the entries with the cluster's keys. */
+  /** Compares the entries with the cluster's keys. With `includesLeased`, other values of live granted leases are overwritten. */
   async plan(entries: readonly ExportedEntry[], includesLeased: boolean): Promise<void> {
-    const chosen = entries.filter(({ expiry }) => includesLeased || expiry?.isLeased !== true);
-    this.counts.leased = entries.length - chosen.length;
-    if (chosen.some(({ expiry }) => expiry !== null)) this.#startMs = await this.#clock.dateMs();
-    const living = chosen.filter((entry) => this.#secondsOf(entry, 0) !== 0);
-    this.counts.expired = chosen.length - living.length;
+    if (entries.some(({ expiry }) => expiry !== null)) this.#startMs = await this.#clock.dateMs();
+    const living = entries.filter((entry) => this.#secondsOf(entry, 0) !== 0);
+    this.counts.expired = entries.length - living.length;
     const found = await this.#client.getMany(
       living.map(({ key }) => key),
       { ...this.#call, chunked: true },
     );
+    const existing = living.map((entry, index) => existingKeyOf(entry, found[index] ?? null));
+    const leases = await readDatedLeases(
+      leaseSourceOf(this.#client, this.#call, this.#clock),
+      leasesToCompare(existing.filter((each) => each !== null)),
+    );
     for (const [index, entry] of living.entries()) {
-      const present = found[index] ?? null;
-      // A key that has a lease keeps it, so that a second run renews nothing. A permanent one gets the file's expiry.
-      const isSame =
-        present !== null &&
-        Buffer.compare(present.value, entry.value) === 0 &&
-        (entry.expiry === null || present.lease !== 0n);
-      const outcome = isSame ? 'unchanged' : present === null ? 'created' : 'overwritten';
-      this.counts[outcome] += 1;
-      if (outcome !== 'unchanged') this.#writes.push({ entry, outcome });
+      const present = existing[index] ?? null;
+      const comparison = present === null ? null : compareExisting(present, leases, this.#startMs ?? 0);
+      if (comparison === 'same') this.counts.unchanged += 1;
+      else if (comparison === 'held' && present?.hasSameValue === true) {
+        this.counts.unchanged += 1;
+        this.counts.otherEnd += 1;
+      } else if (comparison === 'held' && !includesLeased) this.counts.leased += 1;
+      else {
+        const outcome = present === null ? 'created' : 'overwritten';
+        this.counts[outcome] += 1;
+        this.#writes.push({ entry, outcome });
+      }
     }
   }
 
@@ -80,7 +111,7 @@ export class KeyImport {
 
   #secondsOf({ expiry }: ExportedEntry, elapsedMs: number): number | null {
     if (expiry === null) return null;
-    return Math.min(secondsLeft(expiry, this.#startMs ?? 0, elapsedMs), ttlMaxSeconds);
+    return Math.min(secondsLeft(expiry, this.#startMs ?? 0, elapsedMs), importedTtlMaxSeconds);
   }
 
   /** Resolves to the revision of the transaction. */
@@ -121,6 +152,12 @@ export class KeyImport {
       .commit(this.#call);
     return revision;
   }
+}
+
+function existingKeyOf({ key, value, expiry }: ExportedEntry, present: KeyValue | null): ExistingKey | null {
+  if (present === null) return null;
+  const hasSameValue = Buffer.compare(present.value, value) === 0;
+  return { key: Buffer.from(key).toString('latin1'), lease: present.lease, hasSameValue, expiry };
 }
 
 function widened(change: Change, key: Uint8Array): Change {

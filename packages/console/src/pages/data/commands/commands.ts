@@ -54,26 +54,22 @@ export function putCommand(key: Key, value: Uint8Array, modRevision: number, lea
   return lines.join('\n');
 }
 
-export function exportCommand(range: KeyRange, file: string, includesLeased = false): string {
-  return `${rangeCommand('export', range, ...leasedOption(includesLeased))} > ${shellWord(file)}`;
+export function exportCommand(range: KeyRange, file: string): string {
+  return `${rangeCommand('export', range)} > ${shellWord(file)}`;
 }
 
-export function importCommand(file: string, includesLeased = false): string {
-  return ['quorate import', ...leasedOption(includesLeased), shellWord(file)].join(' ');
+export function importCommand(file: string): string {
+  return `quorate import ${shellWord(file)}`;
 }
 
 /** Copies all keys with one prefix to another, through a file. Null if one of the prefixes is not text. */
-export function copyCommand(from: Key, to: Key, includesLeased = false): string | null {
+export function copyCommand(from: Key, to: Key): string | null {
   const [fromText, toText] = [from, to].map((prefix) => decodeStrictly(bytesOfKey(prefix)));
   if (typeof fromText !== 'string' || typeof toText !== 'string') return null;
   const filter = '.key |= $to + ((strings // error("a key is not text")) | ltrimstr($from))';
   const values = `--arg from ${shellWord(fromText)} --arg to ${shellWord(toText)}`;
-  const read = rangeCommand('export', prefixRange(from), ...leasedOption(includesLeased));
-  return `${read} | jq -c ${values} ${shellWord(filter)} > copy.jsonl\n${importCommand('copy.jsonl', includesLeased)}`;
-}
-
-function leasedOption(includesLeased: boolean): readonly string[] {
-  return includesLeased ? ['--include-leased'] : [];
+  const read = rangeCommand('export', prefixRange(from));
+  return `${read} | jq -c ${values} ${shellWord(filter)} > copy.jsonl\n${importCommand('copy.jsonl')}`;
 }
 
 /** A word of the text that `quorate txn` reads. */

@@ -12,7 +12,6 @@ import { entryOf } from '../store/key-store.ts';
 import type { Workspace } from '../workspace/workspace.ts';
 import { expiryReaderOf, notesOn } from './expiry-reading.ts';
 import type { Wanted } from './export-format.ts';
-import { LeasedChoice } from './leased-choice.tsx';
 import { type PrefixDialogProps, Preview, useExtent } from './preview.tsx';
 import { WriteKeys } from './write-keys.tsx';
 
@@ -25,15 +24,12 @@ export function CopyDialog({ workspace, prefix, onClose }: PrefixDialogProps) {
   const preview = useExtent(workspace.store, range);
   const [target, setTarget] = useState(shownKey(prefix));
   const [copied, setCopied] = useState<Copies | null>(null);
-  const [includesLeased, setIncludesLeased] = useState(false);
   const { error, attempt } = useAttempts();
   const reading = useRef(new AbortController());
   const read = async (revision: number): Promise<void> => {
     const start = parseKey(target);
     if (start === prefix) throw new Error('the copies need another prefix');
-    setCopied(
-      await copiesOf(workspace, { prefix, to: start, revision, includesLeased }, reading.current.signal),
-    );
+    setCopied(await copiesOf(workspace, { prefix, to: start, revision }, reading.current.signal));
   };
   const close = (): void => {
     reading.current.abort();
@@ -58,7 +54,6 @@ export function CopyDialog({ workspace, prefix, onClose }: PrefixDialogProps) {
             />
           </label>
           <p class="muted">The copy of a key with a TTL expires with the original.</p>
-          <LeasedChoice keys="the keys" isChecked={includesLeased} onChange={setIncludesLeased} />
           <Notice title="Cannot copy" error={error} />
           <div class="actions">
             <Button onClick={close}>Cancel</Button>
@@ -77,7 +72,7 @@ export function CopyDialog({ workspace, prefix, onClose }: PrefixDialogProps) {
             workspace={workspace}
             wanted={copied.wanted}
             action="Copy"
-            command={copyCommand(prefix, copied.to, includesLeased)}
+            command={copyCommand(prefix, copied.to)}
             onClose={close}
           />
         </>
@@ -90,17 +85,16 @@ type CopyOptions = {
   readonly prefix: Key;
   readonly to: Key;
   readonly revision: number;
-  readonly includesLeased: boolean;
 };
 type Copies = { readonly to: Key; readonly wanted: readonly Wanted[]; readonly notes: readonly string[] };
 
 /** Reads keys as they were at a revision, and gives them another prefix. */
 async function copiesOf(
   { api, store }: Workspace,
-  { prefix, to, revision, includesLeased }: CopyOptions,
+  { prefix, to, revision }: CopyOptions,
   signal: AbortSignal,
 ): Promise<Copies> {
-  const reader = expiryReaderOf(api, includesLeased, signal);
+  const reader = expiryReaderOf(api, signal);
   const wanted: Wanted[] = [];
   let bytes = 0;
   for await (const part of store.stream(prefixRange(prefix), { revision, keysOnly: false }, signal)) {
@@ -113,5 +107,5 @@ async function copiesOf(
       throw new Error(`there is more than ${formatBytes(copyMaxBytes)}: use the command for that much`);
     }
   }
-  return { to, wanted, notes: notesOn(reader, includesLeased) };
+  return { to, wanted, notes: notesOn(reader) };
 }

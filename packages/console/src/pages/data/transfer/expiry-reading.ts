@@ -1,4 +1,4 @@
-import { ExpiryReader, type LeaseEnd } from '@quorate/protocol/internal/transfer';
+import { ExpiryReader, type LeaseEnd, type LeaseSource } from '@quorate/protocol/internal/transfer';
 import type { Api } from '../../../api/api.ts';
 import { counted } from '../../../components/units.ts';
 import type { RawEntry } from '../store/key-store.ts';
@@ -10,33 +10,33 @@ import { readRaw } from './examine.ts';
 const callsAtOnce = 16;
 
 /** Reads when the keys of one export or copy end. */
-export function expiryReaderOf(
+export function expiryReaderOf(api: Api, signal: AbortSignal): ExpiryReader<RawEntry> {
+  return new ExpiryReader<RawEntry>({
+    leaseOf: ({ lease }) => BigInt(lease ?? 0),
+    ...leaseSourceOf(api, new ClusterClock(api, signal), signal),
+    readAgain: (entries) =>
+      readRaw(
+        api,
+        entries.map(({ key }) => key),
+        signal,
+      ),
+  });
+}
+
+/** Asks the cluster for its leases. */
+export function leaseSourceOf(
   api: Api,
-  includesLeased: boolean,
+  clock: Pick<LeaseSource, 'dateMs'>,
   signal: AbortSignal,
-): ExpiryReader<RawEntry> {
-  const clock = new ClusterClock(api, signal);
-  return new ExpiryReader<RawEntry>(
-    {
-      leaseOf: ({ lease }) => BigInt(lease ?? 0),
-      dateMs: () => clock.dateMs(),
-      readLeases: (ids) => readLeases(api, ids, signal),
-      readAgain: (entries) =>
-        readRaw(
-          api,
-          entries.map(({ key }) => key),
-          signal,
-        ),
-    },
-    includesLeased,
-  );
+): LeaseSource {
+  return { dateMs: () => clock.dateMs(), readLeases: (ids) => readLeases(api, ids, signal) };
 }
 
 /** What the user must know about the keys that a reader has met, as sentences. */
-export function notesOn({ counts }: ExpiryReader<RawEntry>, includesLeased: boolean): readonly string[] {
+export function notesOn({ counts }: ExpiryReader<RawEntry>): readonly string[] {
   const leased = `${counted(counts.leased, 'key')} of granted leases`;
   const notes = [
-    counts.leased > 0 && (includesLeased ? `Included: ${leased}.` : `Left out: ${leased}.`),
+    counts.leased > 0 && `Included: ${leased}. Nobody renews a copy, so it expires.`,
     counts.unsettled > 0 &&
       `Left out: ${counted(counts.unsettled, 'key')} whose TTL changed too often to be read.`,
   ];

@@ -11,7 +11,6 @@ import { download, fileNameOf } from '../value/download.ts';
 import type { Workspace } from '../workspace/workspace.ts';
 import { expiryReaderOf, notesOn } from './expiry-reading.ts';
 import { exportedLine } from './export-format.ts';
-import { LeasedChoice } from './leased-choice.tsx';
 import { type PrefixDialogProps, Preview, useExtent } from './preview.tsx';
 
 /** The browser keeps the file in memory until it is complete. */
@@ -23,7 +22,6 @@ export function ExportDialog({ workspace, prefix, onClose }: PrefixDialogProps) 
   const { extent, error: previewError } = useExtent(workspace.store, range);
   const [exported, setExported] = useState<number | null>(null);
   const [error, setError] = useState<Error | null>(null);
-  const [includesLeased, setIncludesLeased] = useState(false);
   const [notes, setNotes] = useState<readonly string[]>([]);
   const running = useRef<AbortController | null>(null);
   const file = fileNameOf(prefix, '.jsonl');
@@ -34,7 +32,7 @@ export function ExportDialog({ workspace, prefix, onClose }: PrefixDialogProps) 
     setNotes([]);
     setExported(0);
     try {
-      const options = { range, revision, includesLeased, signal: controller.signal };
+      const options = { range, revision, signal: controller.signal };
       const { lines, remarks } = await readFile(workspace, options, setExported);
       download(file, lines);
       setNotes(remarks);
@@ -56,13 +54,7 @@ export function ExportDialog({ workspace, prefix, onClose }: PrefixDialogProps) 
         The file has one line of JSON for each key. What is not text is in base64. A key with a TTL has the
         date of its end. Revisions are not in the file.
       </p>
-      <LeasedChoice
-        keys="the keys"
-        isChecked={includesLeased}
-        isDisabled={exported !== null}
-        onChange={setIncludesLeased}
-      />
-      <CommandBlock command={exportCommand(range, file, includesLeased)} />
+      <CommandBlock command={exportCommand(range, file)} />
       {notes.length > 0 && (
         <p class="notice" role="status">
           The file is complete. {notes.join(' ')}
@@ -87,17 +79,16 @@ export function ExportDialog({ workspace, prefix, onClose }: PrefixDialogProps) 
 type FileOptions = {
   readonly range: KeyRange;
   readonly revision: number;
-  readonly includesLeased: boolean;
   readonly signal: AbortSignal;
 };
 
 /** The text of the file in parts, and what its user must know. `onProgress` gets the number of keys that were read. */
 async function readFile(
   { api, store }: Workspace,
-  { range, revision, includesLeased, signal }: FileOptions,
+  { range, revision, signal }: FileOptions,
   onProgress: (keys: number) => void,
 ): Promise<{ readonly lines: string[]; readonly remarks: readonly string[] }> {
-  const reader = expiryReaderOf(api, includesLeased, signal);
+  const reader = expiryReaderOf(api, signal);
   const lines: string[] = [];
   let bytes = 0;
   let keys = 0;
@@ -111,5 +102,5 @@ async function readFile(
     keys += part.length;
     onProgress(keys);
   }
-  return { lines, remarks: notesOn(reader, includesLeased) };
+  return { lines, remarks: notesOn(reader) };
 }

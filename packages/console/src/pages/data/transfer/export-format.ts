@@ -11,7 +11,7 @@ import { jsonDocuments } from './json-documents.ts';
 export type Wanted = { readonly key: Key; readonly value: Uint8Array; readonly expiry?: LineExpiry };
 
 /** The output of a get names the lease of a key, and not when it ends. Such a key gets an hour, if the user asks for it. */
-const unknownLease: LineExpiry = { endMs: null, ttlSeconds: 3_600, isLeased: true };
+export const unknownLease: LineExpiry = { endMs: null, ttlSeconds: 3_600, isLeased: true };
 
 /** A string, or `{ "base64": "..." }` for what is not text, as in the transactions that `quorate txn` reads. */
 type Content = string | { readonly base64: string };

@@ -5,7 +5,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { counted, formatBytes } from '../../../components/units.ts';
 import { importCommand } from '../commands/commands.ts';
 import type { Workspace } from '../workspace/workspace.ts';
-import { type ImportedFile, readImport } from './export-format.ts';
+import { type ImportedFile, readImport, unknownLease } from './export-format.ts';
 import { LeasedChoice } from './leased-choice.tsx';
 import { WriteKeys } from './write-keys.tsx';
 
@@ -18,7 +18,7 @@ export function ImportDialog({ workspace, onClose }: { workspace: Workspace; onC
   const [error, setError] = useState<Error | null>(null);
   const [includesLeased, setIncludesLeased] = useState(false);
   const unleased = useMemo(
-    () => chosen?.wanted.filter(({ expiry }) => expiry?.isLeased !== true) ?? [],
+    () => chosen?.wanted.filter(({ expiry }) => expiry !== unknownLease) ?? [],
     [chosen],
   );
   const leased = (chosen?.wanted.length ?? 0) - unleased.length;
@@ -70,7 +70,7 @@ export function ImportDialog({ workspace, onClose }: { workspace: Workspace; onC
           workspace={workspace}
           wanted={includesLeased ? chosen.wanted : unleased}
           action="Import"
-          command={chosen.isExport ? importCommand(chosen.name, includesLeased) : null}
+          command={chosen.isExport ? importCommand(chosen.name) : null}
           onClose={onClose}
         />
       )}

@@ -148,6 +148,17 @@ describe('a plan for writes', () => {
     ]);
   });
 
+  test('makes a key permanent if its line is, but not a lock that is held', () => {
+    const lines = [wanted('same', 'x'), wanted('other', 'y'), wanted('lock/ff', 'x')];
+    const leased = new Map(lines.map(({ key }) => [key, { ...entry(key, 'x', 4)[1], lease: '255' }]));
+    const { held, steps } = planWrites(lines, leased, true);
+    assert.equal(held, 1);
+    assert.deepEqual(
+      steps[0].changes,
+      lines.slice(0, 2).map((line) => ({ kind: 'put', ...line, lease: null })),
+    );
+  });
+
   test('has steps that a member accepts', () => {
     const many = Array.from({ length: 300 }, (_, number) => wanted(`k${number}`, ''));
     assert.deepEqual(

@@ -1,3 +1,4 @@
+import { type DatedLease, leasesToCompare, readDatedLeases } from '@quorate/protocol/internal/transfer';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
@@ -9,8 +10,9 @@ import { commit } from '../store/transaction.ts';
 import type { Workspace } from '../workspace/workspace.ts';
 import { ClusterClock } from './cluster-clock.ts';
 import { readExisting } from './examine.ts';
+import { leaseSourceOf } from './expiry-reading.ts';
 import type { Wanted } from './export-format.ts';
-import { changesOf, planWrites, type WritePlan } from './write-plan.ts';
+import { changesOf, existingKeysOf, planWrites, type WritePlan } from './write-plan.ts';
 
 type WriteKeysProps = {
   readonly workspace: Workspace;
@@ -22,8 +24,12 @@ type WriteKeysProps = {
   readonly onClose: () => void;
 };
 
-/** Those of the wanted keys that exist, and the cluster's date when they were read. */
-type Existing = { readonly entries: ReadonlyMap<Key, Entry>; readonly dateMs: number };
+/** Those of the wanted keys that exist, their leases, and the cluster's date when they were read. */
+type Existing = {
+  readonly entries: ReadonlyMap<Key, Entry>;
+  readonly leases: ReadonlyMap<bigint, DatedLease>;
+  readonly dateMs: number;
+};
 
 /** Shows what writing many keys would change, and writes them. The last part of a dialog. */
 export function WriteKeys({ workspace, wanted, action, command, onClose }: WriteKeysProps) {
@@ -35,8 +41,7 @@ export function WriteKeys({ workspace, wanted, action, command, onClose }: Write
   const examine = async (): Promise<void> => {
     const { signal } = running.current;
     try {
-      const entries = await readExisting(workspace.api, wanted, signal);
-      setExisting({ entries, dateMs: await clockFor(workspace, wanted, signal).dateMs() });
+      setExisting(await readWithLeases(workspace, wanted, signal));
     } catch (failure) {
       if (!signal.aborted) setError(failure as Error);
     }
@@ -46,7 +51,7 @@ export function WriteKeys({ workspace, wanted, action, command, onClose }: Write
     return () => running.current.abort();
   }, []);
   const plan = useMemo(
-    () => (existing === null ? null : planWrites(wanted, existing.entries, overwrites, existing.dateMs)),
+    () => existing && planWrites(wanted, existing.entries, overwrites, existing.dateMs, existing.leases),
     [existing, overwrites],
   );
   const write = async ({ steps }: WritePlan, { dateMs }: Existing): Promise<void> => {
@@ -97,6 +102,18 @@ export function WriteKeys({ workspace, wanted, action, command, onClose }: Write
   );
 }
 
+async function readWithLeases(
+  workspace: Workspace,
+  wanted: readonly Wanted[],
+  signal: AbortSignal,
+): Promise<Existing> {
+  const entries = await readExisting(workspace.api, wanted, signal);
+  const clock = clockFor(workspace, wanted, signal);
+  const ids = leasesToCompare(existingKeysOf(wanted, entries));
+  const leases = await readDatedLeases(leaseSourceOf(workspace.api, clock, signal), ids);
+  return { entries, leases, dateMs: await clock.dateMs() };
+}
+
 /** The cluster is asked for its date only if a key expires. */
 function clockFor(
   { api }: Workspace,
@@ -114,16 +131,17 @@ type PlanProps = {
 };
 
 function Plan({ plan, overwrites, onOverwrite }: PlanProps) {
-  const { created, differing, same, expired, steps } = plan;
+  const { created, differing, same, held, expired, steps } = plan;
   return (
     <>
       <ul class="plan">
         {created > 0 && <li>New: {counted(created, 'key')}</li>}
         {same > 0 && <li>With these values already: {counted(same, 'key')}</li>}
+        {held > 0 && <li>Held by a live granted lease, and left out: {counted(held, 'key')}</li>}
         {expired > 0 && <li>Expired, and left out: {counted(expired, 'key')}</li>}
         {differing.length > 0 && (
           <li>
-            With other values now: {counted(differing.length, 'key')}, such as{' '}
+            With another value or expiry now: {counted(differing.length, 'key')}, such as{' '}
             <strong>{shownKey(differing[0] ?? '')}</strong>
             <label class="check">
               <input

@@ -1,8 +1,13 @@
-import { secondsLeft } from '@quorate/protocol/internal/transfer';
+import {
+  compareExisting,
+  type DatedLease,
+  type ExistingKey,
+  secondsLeft,
+} from '@quorate/protocol/internal/transfer';
 import type { Key } from '../store/key.ts';
 import type { Entry } from '../store/key-store.ts';
-import { type Change, type Condition, sameLease } from '../store/transaction.ts';
-import type { Wanted } from './export-format.ts';
+import type { Change, Condition } from '../store/transaction.ts';
+import { unknownLease, type Wanted } from './export-format.ts';
 
 /** The default of `--max-txn-ops`. */
 export const stepMaxKeys = 128;
@@ -18,10 +23,12 @@ type PlannedChange = Change | ({ readonly kind: 'expiring' } & Required<Wanted>)
 /** What must be written so that some keys have the wanted values. */
 export type WritePlan = {
   readonly created: number;
-  /** Keys that have other values now, or are permanent and should expire. */
+  /** Keys that have other values now, or another expiry. */
   readonly differing: readonly Key[];
   /** Keys that have these values already. An interrupted plan goes on where it stopped. */
   readonly same: number;
+  /** Keys that differ, but belong to a live granted lease. They are left out. */
+  readonly held: number;
   /** Keys whose time has passed. They are left out. */
   readonly expired: number;
   readonly steps: readonly Step[];
@@ -29,29 +36,46 @@ export type WritePlan = {
 
 /**
  * `current` has those of the wanted keys that exist. With `overwrites`, they get the wanted values. `dateMs` is the
- * cluster's date, and matters only for keys that expire.
+ * cluster's date, and matters only for keys that expire. `leases` has those that `leasesToCompare` names.
  */
 export function planWrites(
   all: readonly Wanted[],
   current: ReadonlyMap<Key, Entry>,
   overwrites: boolean,
   dateMs = 0,
+  leases: ReadonlyMap<bigint, DatedLease> = new Map(),
 ): WritePlan {
   const wanted = all.filter(({ expiry }) => expiry === undefined || secondsLeft(expiry, dateMs) > 0);
-  const differing = wanted.filter(({ key, value, expiry }) => {
-    const known = current.get(key);
-    if (known === undefined) return false;
-    return !isEqual(known.value, value) || (expiry !== undefined && known.lease === null);
-  });
+  const comparisons = new Map(
+    existingKeysOf(wanted, current).map((each) => {
+      if (each.expiry !== unknownLease) return [each.key, compareExisting(each, leases, dateMs)];
+      return [each.key, each.hasSameValue && each.lease !== 0n ? 'same' : 'different'];
+    }),
+  );
+  const differing = wanted.filter(({ key }) => comparisons.get(key) === 'different');
+  const held = wanted.filter(({ key }) => comparisons.get(key) === 'held').length;
   const created = wanted.filter(({ key }) => !current.has(key));
   const written = overwrites ? [...created, ...differing] : created;
   return {
     created: created.length,
     differing: differing.map(({ key }) => key),
-    same: wanted.length - created.length - differing.length,
+    same: wanted.length - created.length - differing.length - held,
+    held,
     expired: all.length - wanted.length,
     steps: stepsOf(written, current),
   };
+}
+
+/** Pairs the wanted keys that exist with their present state. */
+export function existingKeysOf(
+  wanted: readonly Wanted[],
+  current: ReadonlyMap<Key, Entry>,
+): readonly ExistingKey[] {
+  return wanted.flatMap(({ key, value, expiry = null }) => {
+    const known = current.get(key);
+    if (known === undefined) return [];
+    return [{ key, lease: BigInt(known.lease ?? 0), hasSameValue: isEqual(known.value, value), expiry }];
+  });
 }
 
 /** The changes of a step that is made `elapsedMs` after the date of its plan. It leaves out keys that have expired since. */
@@ -78,7 +102,7 @@ function stepsOf(written: readonly Wanted[], current: ReadonlyMap<Key, Entry>): 
     }
     step.conditions.push({ kind: 'unchanged', key, modRevision: current.get(key)?.modRevision ?? 0 });
     if (expiry !== undefined) step.changes.push({ kind: 'expiring', key, value, expiry });
-    else step.changes.push({ kind: 'put', key, value, lease: current.has(key) ? sameLease : null });
+    else step.changes.push({ kind: 'put', key, value, lease: null });
   }
   return steps;
 }
