@@ -22,7 +22,8 @@ const notGrpc = json(415, {
 /** Serves keys as plain HTTP, etcd's JSON gateway, and all that `openProbes` serves. Browsers also get the console. */
 export function openHttp(context: FrontContext, gateway: Gateway, plain: PlainApi): HttpServer {
   const { cors, hostWhitelist, console: hasConsole } = context.configuration;
-  const webAccess = new WebAccess({ allowedOrigins: cors, allowedHosts: hostWhitelist }, () =>
+  const requiresLogin = (): boolean => context.member.store.auth.isEnabled;
+  const webAccess = new WebAccess({ allowedOrigins: cors, allowedHosts: hostWhitelist, requiresLogin }, () =>
     hasConsole ? memberOrigins(context.member).map(({ origin }) => origin) : [],
   );
   const pages = hasConsole ? new ConsolePages(context.member) : null;

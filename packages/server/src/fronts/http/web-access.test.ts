@@ -4,6 +4,8 @@ import { type IncomingMessage, request as httpRequest, ServerResponse } from 'no
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { thisMember } from '@quorate/kv';
+import { type AuthChange, AuthUserAddRequest } from '@quorate/protocol';
 import { SystemClock } from '../../platform/system-clock.ts';
 import { TestFrontend } from '../../testing/test-frontend.ts';
 import { WebAccess } from './web-access.ts';
@@ -62,6 +64,27 @@ test('a page of an allowed origin can send requests and read the responses', asy
   const read = await send(frontend, { method: 'GET', path: '/version', headers });
   assert.equal(read.headers['access-control-allow-origin'], 'https://ui.example');
   assert.equal((await send(frontend, { headers: { origin: 'https://other.example' } })).status, 403);
+});
+
+test('a program that looks like a browser is judged by its credentials, if the member checks them', async () => {
+  await using frontend = await TestFrontend.open();
+  const behindCaddy = { Host: 'db.example', 'User-Agent': 'node', 'Accept-Language': '*' };
+  const get = async (path: string, login = {}) =>
+    send(frontend, { method: 'GET', path, headers: { ...behindCaddy, ...login } });
+  assert.equal((await get('/kv/a', { Authorization: 'Bearer made-up' })).status, 403);
+  const changes: AuthChange['change'][] = [
+    { $case: 'userAdd', userAdd: AuthUserAddRequest.create({ name: 'root' }) },
+    { $case: 'userGrantRole', userGrantRole: { user: 'root', role: 'root' } },
+    { $case: 'enable', enable: {} },
+  ];
+  for (const change of changes) {
+    const call = { deadlineMs: frontend.clock.monotonicMs() + 600_000, author: thisMember };
+    await frontend.member.propose({ $case: 'authChange', authChange: { change } }, call);
+  }
+  for (const path of ['/kv/a', '/kv-list', '/kv-watch']) {
+    assert.equal((await get(path, { Authorization: 'Bearer made-up' })).status, 401, path);
+    assert.match((await get(path)).text, /behind a proxy.*--host-whitelist='\*,db\.example'/);
+  }
 });
 
 test('a member with a host list refuses other host names', async () => {

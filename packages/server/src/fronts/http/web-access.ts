@@ -12,6 +12,8 @@ export type WebAccessOptions = {
    * reach data only under a name that is stated. Addresses and `localhost` are always allowed.
    */
   readonly allowedHosts: readonly string[];
+  /** Whether the routes of keys refuse a request without valid credentials now. Default: they do not. */
+  readonly requiresLogin?: () => boolean;
 };
 
 /** etcd's headers, and those of conditions and of server-sent events. */
@@ -55,7 +57,7 @@ export class WebAccess {
       return refusal(421, `this member is not called ${host}; add the name to --host-whitelist`);
     }
     const origin = originOf(request);
-    if (mayBeRebound && isKey && origin === null && mayBeFromBrowser(request)) return foreignName(host);
+    if (mayBeRebound && isKey && origin === null && this.#mayBeForeignPage(request)) return foreignName(host);
     if (origin === null || this.#isOwnPage(request, host)) return null;
     if (!isAllowed(this.#options.allowedOrigins, origin) && !this.#isPageOfMember(request, origin, host)) {
       if (request.method !== 'POST' && !isKey) return null;
@@ -66,6 +68,15 @@ export class WebAccess {
     response.setHeader('access-control-allow-origin', origin);
     response.setHeader('vary', 'origin');
     return request.method === 'OPTIONS' ? { status: 200, contentType: 'text/plain', body: '' } : null;
+  }
+
+  /**
+   * A foreign page has no valid credentials, because a browser keeps them for each host name. It can make some up, so they
+   * count only while the route checks them.
+   */
+  #mayBeForeignPage(request: HttpRequest): boolean {
+    const isChecked = request.headers.authorization !== undefined && this.#options.requiresLogin?.() === true;
+    return !isChecked && mayBeFromBrowser(request);
   }
 
   /**
@@ -140,7 +151,10 @@ function isAllowed(allowed: readonly string[], value: string): boolean {
 /** The name alone in the list would shut out the programs that use other names. */
 function foreignName(host: string): Answer {
   const advice = `use an IP address, or if the name is yours, add it as in --host-whitelist='*,${host}'`;
-  return refusal(403, `browsers may not use the name ${host} without TLS; ${advice}`);
+  return refusal(
+    403,
+    `browsers may not use the name ${host} without TLS, and behind a proxy a program may look like one; ${advice}`,
+  );
 }
 
 function refusal(status: number, message: string): Answer {
