@@ -23,6 +23,16 @@ function valueOf(replica: Replica, key: string): string | undefined {
 
 const call = (cluster: ReplicaCluster, ms: number) => ({ deadlineMs: cluster.clock.monotonicMs() + ms });
 
+test('a caller learns at once that its write is in the queue', async () => {
+  await using cluster = await ReplicaCluster.start({ members: 1 });
+  const leader = await cluster.awaitLeader();
+  let queued = 0;
+  const ordered = { ...call(cluster, 1000), onQueued: () => (queued += 1) };
+  const answer = leader.propose(put('k', 'v'), ordered);
+  assert.equal(queued, 1);
+  await cluster.clock.finish(answer);
+});
+
 for (const replication of ['vanilla', 'pipelined'] as const) {
   test(`${replication}: a write through any member is seen by a linearizable read on every member`, async () => {
     await using cluster = await ReplicaCluster.start({ members: 3, replication });

@@ -47,6 +47,9 @@ export function callTimes(tickMs: number, electionTimeoutMs: number): CallTimes 
 /** The work that the operations of one message share. A handler asks it instead of the member. */
 export type Batch = Pick<Replica, 'propose' | 'linearize'>;
 
+/** A call whose front decides when its write is proposed. */
+export type BatchedCall = IncomingCall & { readonly batch?: Batch | undefined };
+
 /** What a handler knows about its call. It can be passed to the replica as a `Call`. */
 export class CallContext implements Call {
   /** When the replica gives up, on the member's monotonic clock. */
@@ -60,8 +63,8 @@ export class CallContext implements Call {
   readonly timeoutMaxMs: number;
   readonly startedMs: number;
   session: SessionStamp | undefined;
-  /** Undefined unless the call is an operation of a stream. */
-  batch: Batch | undefined = undefined;
+  /** Undefined unless the call is an operation of a stream, or a write that may be pipelined. */
+  batch: Batch | undefined;
   /** The user who calls. Known before the handler runs, and undefined if nobody has to log in. */
   author: Author | undefined = undefined;
   /** Where the call waits. Undefined if it is not timed. */
@@ -76,6 +79,7 @@ export class CallContext implements Call {
     this.startedMs = nowMs;
     this.timeoutMaxMs = times.timeoutMaxMs;
     this.session = sessionOf(incoming);
+    this.batch = (incoming as BatchedCall).batch;
     this.#incoming = incoming;
   }
 

@@ -6,7 +6,7 @@ import {
   watchService,
 } from '@quorate/protocol';
 import type { CancelSignal } from '@quorate/replica';
-import type { IncomingCall } from '../calls/call-context.ts';
+import type { Batch, IncomingCall } from '../calls/call-context.ts';
 import type { Connection } from '../calls/fair-pool.ts';
 import type { FormattedCall, WatchFormat } from '../calls/watch-format.ts';
 import type { ApiMethod } from '../method.ts';
@@ -19,6 +19,7 @@ export class PlainCall implements IncomingCall, FormattedCall {
   readonly signal: CancelSignal;
   readonly connection: Connection;
   login: Author | undefined = undefined;
+  batch: Batch | undefined = undefined;
   watchFormat: WatchFormat | undefined = undefined;
   /** `USER:PASSWORD` in base64, if the request has them. */
   readonly credentials: string | undefined;

@@ -1,4 +1,4 @@
-import type { IncomingCall } from '../calls/call-context.ts';
+import type { BatchedCall, IncomingCall } from '../calls/call-context.ts';
 import { authErrors, storeErrors, toApiError } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 import type { ApiMethod } from '../method.ts';
@@ -49,7 +49,7 @@ export class PlainRoutes {
     }
   }
 
-  async #execute(request: PlainRequest, message: PlainMessage, incoming: IncomingCall): Promise<PlainAnswer> {
+  async #execute(request: PlainRequest, message: PlainMessage, incoming: BatchedCall): Promise<PlainAnswer> {
     const call = new PlainCall(message, incoming, this.#methods);
     if (call.credentials !== undefined) call.login = await this.#logins.authorOf(call.credentials, call);
     switch (request.operation) {
@@ -62,6 +62,7 @@ export class PlainRoutes {
       case 'put':
       case 'increment':
       case 'delete':
+        call.batch = incoming.batch;
         return writeKey(call, request, message.body);
     }
   }

@@ -31,6 +31,9 @@ import { Persister } from './persister.ts';
 import { Ticker } from '../timing/ticker.ts';
 import { CorruptionGate } from './corruption-gate.ts';
 
+/** `onQueued` tells the caller that writes which it submits from now on are proposed after this one. */
+type OrderedCall = Call & { readonly onQueued?: () => void };
+
 /** In how many turns after a tick the store is tidied, if there is so much to do. Each takes a few milliseconds. */
 const tidyTurnsMax = 4;
 
@@ -434,6 +437,7 @@ export class Driver {
     const isHeld = this.isHeld(body, request.data.length);
     const answer = this.#requests.write(request, call, repeats, answerBytes);
     if (isHeld) this.#requests.writes.hold(request.sequence, body);
+    else (call as OrderedCall).onQueued?.();
     for (const feature of this.#with.queued) feature.queued?.(body, call, answer);
     this.wake();
     return answer;

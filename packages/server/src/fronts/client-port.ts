@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type FairPool, methodDescriptions } from '@quorate/api/internal';
+import { type FairPool, methodDescriptions, WriteOrder } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
 import { idleMaxMs } from '../network/listen/idle-connections.ts';
 import { sniffProtocol } from '../network/listen/protocol-sniffer.ts';
@@ -28,8 +28,15 @@ export function openClientPort(context: FrontContext): Front {
   const methods = [...api.methods.values()];
   const limits = { clock, memory, messageMaxBytes, connectionCallsMax, keepaliveIntervalMs };
   const bodyMaxBytes = jsonExpansion * messageMaxBytes;
-  const gateway = new Gateway(methods, methodDescriptions, { clock, memory, bodyMaxBytes, bodyTimeoutMs });
-  const http = openHttp(context, gateway, new PlainApi(context, bodyTimeoutMs));
+  const order = new WriteOrder(context.member);
+  const gateway = new Gateway(methods, methodDescriptions, {
+    clock,
+    memory,
+    bodyMaxBytes,
+    bodyTimeoutMs,
+    order,
+  });
+  const http = openHttp(context, gateway, new PlainApi(context, bodyTimeoutMs, order));
   const http2 = new HandshakeGate(api.gate, new GrpcServer(methods, { ...limits, http }));
   return new ClientPort({ clock, connections, http1: http, http2, silenceMaxMs: idleMaxMs });
 }

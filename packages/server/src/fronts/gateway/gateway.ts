@@ -7,6 +7,7 @@ import {
   Reservation,
   toApiError,
   WatchPiece,
+  type WriteOrder,
 } from '@quorate/api/internal';
 import type { MethodDescription } from '@quorate/protocol';
 import { fromJson, JsonFormatError, jsonText, methodShapes, parseJson } from '@quorate/protocol/json';
@@ -17,6 +18,7 @@ import { failureOf, streamFailureOf } from './http-failure.ts';
 import { readBody, readObjects } from './request-body.ts';
 import { watchJson } from './watch-json.ts';
 import type { HttpRequest, HttpResponse } from '../http-messages.ts';
+import { alsoReads, isOrderedWrite } from '../pipelined-writes.ts';
 
 export type GatewayOptions = {
   readonly clock: Clock;
@@ -26,6 +28,7 @@ export type GatewayOptions = {
   readonly bodyTimeoutMs: number;
   /** The bytes for requests that are being received or executed, and for answers that were not read. */
   readonly memory: FairPool;
+  readonly order: WriteOrder;
 };
 
 /** A method with the conversions between JSON and protobuf. */
@@ -116,11 +119,13 @@ export class Gateway {
       );
     };
     let isWithinLine = false;
+    const writeTurn = isOrderedWrite(request) ? this.#options.order.enter(caller) : undefined;
     try {
       if (method.kind === 'unary') {
-        await write([await method.invoke(await readOne(), call)], ([text = '']) =>
-          answer(response, 200, text),
-        );
+        const bytes = await readOne();
+        if (writeTurn !== undefined && alsoReads(method.path, bytes)) await writeTurn.awaitEarlier();
+        else call.batch = writeTurn;
+        await write([await method.invoke(bytes, call)], ([text = '']) => answer(response, 200, text));
         return;
       }
       const answers =
@@ -139,6 +144,7 @@ export class Gateway {
       answerPart(response, []);
       response.end();
     } finally {
+      writeTurn?.end();
       held.resize(0);
       // No line with an error can follow a part of another.
       if (isWithinLine) response.destroy();

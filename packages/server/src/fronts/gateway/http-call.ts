@@ -1,4 +1,4 @@
-import type { Connection, IncomingCall } from '@quorate/api/internal';
+import type { Connection, IncomingCall, WriteTurn } from '@quorate/api/internal';
 import { parseGrpcTimeout } from '@quorate/grpc/server';
 import type { HttpRequest, HttpResponse } from '../http-messages.ts';
 
@@ -10,6 +10,8 @@ export class HttpCall implements IncomingCall {
   readonly timeoutMs: number | null;
   readonly signal: AbortSignal;
   readonly connection: Connection;
+  /** Proposes the write of a request that may be pipelined. */
+  batch: WriteTurn | undefined = undefined;
   readonly #request: HttpRequest;
 
   constructor(request: HttpRequest, response: HttpResponse) {

@@ -180,6 +180,50 @@ test('a pipelined request starts after the response before it, wherever the pack
   await until('the next has started', () => port.started.length === 2);
 });
 
+test('pipelined writes run together, and a read runs alone', async () => {
+  await using port = await openPort();
+  const lines = ['PUT /kv/hold', 'POST /v3/kv/put', 'DELETE /kv/a', 'GET /kv/hold', 'PUT /kv/b'];
+  const client = await port.dial(lines.map((line) => head(line)).join(''));
+  await until('the writes run', () => port.started.length >= 3);
+  assert.equal(port.started.length, 3);
+  port.held[0]?.end('<write>');
+  await until('the read runs', () => port.held.length === 2);
+  assert.equal(port.started.length, 4);
+  port.held[1]?.end('<read>');
+  await until('all are answered', () => echoes(client.text).length === 5);
+  assert.equal(echoes(client.text).join(''), '<write><h /v3/kv/put ><h /kv/a ><read><h /kv/b >');
+});
+
+test('only so many writes run, and all of them end with their connection', async () => {
+  await using port = await openPort();
+  const { served } = await port.dial(head('PUT /kv/hold').repeat(300));
+  await until('the queue is full', () => port.held.length >= 256);
+  let closed = 0;
+  for (const response of port.held) response.once('close', () => (closed += 1));
+  served.destroy();
+  await until('all have ended', () => closed >= 256);
+  assert.equal(port.held.length, 256);
+});
+
+test('running writes get their responses before a refusal or a stop closes the connection', async () => {
+  await using port = await openPort();
+  const writes = head('PUT /kv/a').repeat(2);
+  const badChunk = `${head('PUT /kv/b', 'Transfer-Encoding: chunked')}z\r\n`;
+  for (const bad of ['?\r\n\r\n', head('PUT /kv/b', 'Host: other'), badChunk]) {
+    assert.deepEqual(statuses(await port.ask(writes + bad + head('PUT /kv/behind'))), [200, 200, 400], bad);
+  }
+  assert.deepEqual(statuses(await port.ask(`${writes}PUT /kv`)), [200, 200, 400]);
+  assert.deepEqual(statuses(await port.ask(writes + head('CONNECT h:1'))), [200, 200, 501]);
+  await port.ask(writes + head('PUT /kv/a', 'Connection: close') + head('PUT /kv/behind'));
+  const client = await port.dial(head('PUT /kv/hold').repeat(2) + head('GET /kv/behind'));
+  await until('both run', () => port.held.length === 2);
+  port.port.stop();
+  for (const response of port.held) response.end();
+  await until('it is closed', () => client.hasEnded);
+  assert.deepEqual(statuses(client.text), [200, 200]);
+  assert.ok(!port.started.includes('/kv/behind'));
+});
+
 test('a connection serves any number of requests', async () => {
   await using port = await openPort();
   const client = await port.dial();

@@ -1,9 +1,10 @@
-import assert from 'node:assert/strict';
 import type { Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '@quorate/replica';
 import { idleMaxMs, keepIdle } from '../../network/listen/idle-connections.ts';
+import { isOrderedWrite } from '../pipelined-writes.ts';
 import type { Answer } from './answer.ts';
+import { ParserStream } from './parser-stream.ts';
 import { RequestFeed } from './request-feed.ts';
 import { lastResponse, refusals } from './request-rules.ts';
 
@@ -19,10 +20,25 @@ const givenUpMs = 500;
 const stallCheckMs = 60_000;
 /** The connection reads no further while so many bytes of pipelined requests wait. */
 const waitingMaxBytes = 16 * 1024;
+/** No further request is parsed while so many have no response, or while those have so many bytes. */
+const queueMaxRequests = 256;
+const queueMaxBytes = 512 * 1024;
 
 /** These calls take a lock for their client, so they must not go on for one that may be gone. */
 const lockingTargets = /^\/v3(beta)?\/(lock\/lock|election\/campaign)(\?|$)/;
 
+/** A request whose headers are parsed, and whose response has not left. */
+type Exchange = {
+  readonly response: ServerResponse;
+  /** Whether it may run beside other such requests. */
+  readonly isWrite: boolean;
+  /** The bytes that the connection had parsed before its body. */
+  readonly offset: number;
+  /** Null once it has been called. */
+  handle: (() => void) | null;
+};
+
+/** The state of the oldest request. */
 type State =
   /** No byte of the next request has been parsed. */
   | { readonly kind: 'idle' }
@@ -36,15 +52,23 @@ type State =
   | { readonly kind: 'closing' };
 
 /**
- * One connection of HTTP/1.1. It stands between the socket and Node's parser, which by itself starts every request that
- * it can read. Here it gets the next request only when the previous response has left. So requests take effect in their
- * order (RFC 9112, section 9.3.2), and those that wait are only bytes, which TCP holds back.
+ * One connection of HTTP/1.1. Node parses its requests and sends the responses in their order, and this class decides when
+ * each handler runs. Consecutive writes run together, and `WriteOrder` proposes them in their order. Any other request
+ * runs alone (RFC 9112, section 9.3.2). What does not fit into the queue stays bytes, which TCP holds back.
  */
 export class HttpConnection {
+  readonly stream: ParserStream;
   readonly #socket: Socket;
   readonly #clock: Clock;
   readonly #feed = new RequestFeed();
-  #parse: ((piece: Buffer) => void) | null = null;
+  /** The oldest is first. Only the last may be incomplete, or wait for its handler. */
+  readonly #queue: Exchange[] = [];
+  #parsedBytes = 0;
+  /** Whether the parser has a part of the headers of a request. */
+  #isWithinHeaders = false;
+  #isAdvancing = false;
+  /** The last response, while it waits for those before it. */
+  #refusal: Answer | null = null;
   #state: State = { kind: 'idle' };
   /** The time limit of the state. */
   #timer: Timer | null = null;
@@ -54,67 +78,86 @@ export class HttpConnection {
   #isStopping = false;
 
   constructor(socket: Socket, clock: Clock) {
+    this.stream = new ParserStream(socket);
     this.#socket = socket;
     this.#clock = clock;
   }
 
-  /** Gives the socket to Node's server, which must report each request to `begin`. */
+  /** Gives `stream` to Node's server, which must report each request to `begin`. */
   start(server: Server): void {
     const socket = this.#socket;
-    const ownEndListeners = socket.listeners('end');
-    server.emit('connection', socket);
-    // The server takes any stream, so it reads through these two events. This class decides when it hears of them.
-    const parse = socket.listeners('data').at(-1) as ((piece: Buffer) => void) | undefined;
-    assert(parse !== undefined, "Node's server listens for data");
-    this.#parse = parse;
-    socket.off('data', parse).on('data', (chunk: Buffer) => this.#receive(chunk));
-    for (const listener of socket.listeners('end')) {
-      if (!ownEndListeners.includes(listener)) socket.off('end', listener);
-    }
+    const { stream } = this;
+    const destroy = (): void => void stream.destroy();
+    server.emit('connection', stream);
+    // The server listens first, so it has parsed the piece by then.
+    stream.on('data', () => this.#parsed());
+    // The server ends the stream after a response with `Connection: close`.
+    stream.once('finish', () => this.#close());
+    stream.on('error', destroy);
     socket.allowHalfOpen = true;
+    socket.on('data', (chunk: Buffer) => this.#receive(chunk));
+    socket.on('error', destroy).on('timeout', destroy);
     socket.once('end', () => this.#clientEnded());
-    socket.once('close', () => this.#enter({ kind: 'closing' }, null));
-    // The server calls this after a response with `Connection: close`.
-    socket.destroySoon = () => this.#close();
+    socket.once('close', () => this.#closed());
     this.#awaitRequest();
   }
 
-  /** The parser has the headers of a request. Returns false if the request must not run. */
-  begin(response: ServerResponse): boolean {
-    if (this.#state.kind !== 'idle' && this.#state.kind !== 'headers') {
+  /** The parser has the headers of a request. Calls `handle` when the request may run, which may be never. */
+  begin(response: ServerResponse, handle: () => void): void {
+    if (this.#state.kind === 'closing') return;
+    if (!this.#isWithinHeaders) {
       // The feed and the parser disagree about the end of the previous request.
       this.#socket.destroy();
-      return false;
+      return;
     }
-    this.#feed.expectBody(Number(response.req.headers['content-length'] ?? 0));
+    const { req: request } = response;
+    const isWrite =
+      isOrderedWrite(request) && request.httpVersion === '1.1' && request.headers.expect === undefined;
+    const exchange: Exchange = { response, isWrite, offset: this.#parsedBytes, handle };
+    this.#isWithinHeaders = false;
+    this.#feed.expectBody(Number(request.headers['content-length'] ?? 0));
     response.once('close', () => this.#responded(response));
-    this.#run(response);
-    return !this.#socket.destroyed;
+    if (this.#queue.push(exchange) === 1) this.#run(response);
+    else if (!isWrite || this.#isStopping) return;
+    this.#startHandler(exchange);
   }
 
-  /** Closes the connection because of its current request, with this response unless the request has one. */
+  /**
+   * Closes the connection because of its latest request, with this response unless the request has one. The requests
+   * before it get their responses first.
+   */
   refuse(answer: Answer): void {
     const state = this.#state;
     if (state.kind === 'closing') return;
+    if (this.#queue.length > (this.#isWithinHeaders ? 0 : 1)) {
+      this.#refusal ??= answer;
+      return;
+    }
     const hasResponse = 'response' in state && state.response.headersSent;
     const isHead = 'response' in state && state.response.req.method === 'HEAD';
-    if (!hasResponse) this.#socket.write(lastResponse(answer, this.#clock.wallMs(), isHead));
+    if (!hasResponse && this.stream.writable)
+      this.stream.write(lastResponse(answer, this.#clock.wallMs(), isHead));
     this.#close();
   }
 
-  /** Closes the connection now, or after the response to its running request. */
+  /** Closes the connection now, or after the responses to its running requests. */
   stop(): void {
-    const state = this.#state;
     this.#isStopping = true;
-    if (state.kind === 'running') {
-      if (!state.response.headersSent) state.response.setHeader('connection', 'close');
-    } else if (this.#socket.writableLength === 0) this.#socket.destroy();
+    if (this.#state.kind === 'running') {
+      const last = this.#queue.findLast(({ handle }) => handle === null)?.response;
+      if (last?.headersSent === false) last.setHeader('connection', 'close');
+    } else if (this.stream.writableLength === 0) this.#socket.destroy();
+  }
+
+  #startHandler(exchange: Exchange): void {
+    const { handle } = exchange;
+    exchange.handle = null;
+    if (!this.#socket.destroyed) handle?.();
   }
 
   #receive(chunk: Buffer): void {
     if (this.#state.kind === 'closing') return;
     if (this.#feed.length >= waitingMaxBytes) {
-      // Node resumes the socket after each request, so a pause alone would let more and more in.
       this.#isFull = true;
       this.#socket.pause().unshift(chunk);
       return;
@@ -124,35 +167,61 @@ export class HttpConnection {
     this.#advance();
   }
 
-  /** Parses up to the end of the current request, or of the next if none is running. */
+  /** Gives the parser one piece after the other, for as long as the queue has room. */
   #advance(): void {
+    if (this.#isAdvancing) return;
+    this.#isAdvancing = true;
     while (this.#wantsBytes()) {
-      if (this.#state.kind === 'idle') this.#feed.skipLineEnds();
+      const isBetweenRequests = !this.#isWithinHeaders && !this.#isWithinBody();
+      if (isBetweenRequests) this.#feed.skipLineEnds();
       if (this.#feed.length === 0) {
-        if (this.#hasClientEnded) this.#endOfRequests();
+        if (this.#hasClientEnded && !isBetweenRequests) this.refuse(refusals.cutOff);
+        else if (this.#hasClientEnded && this.#state.kind === 'idle') this.#close();
         break;
       }
-      this.#parse?.(this.#feed.take());
-      const state = this.#state;
-      if (state.kind === 'idle')
-        this.#limit({ kind: 'headers' }, requestTimeoutMs, () => this.refuse(refusals.tooSlow));
-      else if (state.kind === 'skipping' && state.response.req.complete) this.#awaitRequest();
+      const piece = this.#feed.take();
+      if (isBetweenRequests) this.#isWithinHeaders = true;
+      this.#parsedBytes += piece.length;
+      this.stream.push(piece);
     }
+    this.#isAdvancing = false;
     if (this.#isFull && this.#feed.length < waitingMaxBytes) {
       this.#isFull = false;
       this.#socket.resume();
     }
   }
 
-  #wantsBytes(): boolean {
+  #parsed(): void {
     const state = this.#state;
-    // Node gives the parser of a closed connection to another one.
-    if (this.#socket.destroyed || state.kind === 'closing') return false;
-    return state.kind !== 'running' || !state.response.req.complete;
+    if (state.kind === 'idle' || (state.kind === 'skipping' && state.response.req.complete))
+      this.#awaitRequest();
+    this.#advance();
+  }
+
+  #isWithinBody(): boolean {
+    return this.#state.kind === 'skipping' || this.#queue.at(-1)?.response.req.complete === false;
+  }
+
+  #wantsBytes(): boolean {
+    if (this.#socket.destroyed || !this.stream.writable || this.#refusal !== null) return false;
+    // The server has not taken the previous piece yet.
+    if (this.stream.readableLength > 0) return false;
+    const [first] = this.#queue;
+    const last = this.#queue.at(-1);
+    if (first === undefined || last === undefined) return true;
+    if (last.handle !== null) return false;
+    const { req: request, headersSent } = last.response;
+    if (!request.complete) return true;
+    // Nothing may run behind a response that closes the connection, as an early one may.
+    const mayClose = this.#isStopping || headersSent || /close/i.test(request.headers.connection ?? '');
+    const hasRoom = this.#queue.length < queueMaxRequests && this.#parsedBytes - first.offset < queueMaxBytes;
+    return last.isWrite && hasRoom && !mayClose;
   }
 
   #awaitRequest(): void {
-    this.#enter({ kind: 'idle' }, keepIdle(this.#socket, this.#clock, idleMaxMs));
+    if (this.#isWithinHeaders)
+      this.#limit({ kind: 'headers' }, requestTimeoutMs, () => this.refuse(refusals.tooSlow));
+    else this.#enter({ kind: 'idle' }, keepIdle(this.#socket, this.#clock, idleMaxMs));
   }
 
   /**
@@ -172,25 +241,36 @@ export class HttpConnection {
   }
 
   /**
-   * Closes the connection if two checks in a row find the same unsent bytes of a complete response. The same holds for
+   * Closes the connection if nothing of a complete response has left between two checks. The same holds for
    * a response that keeps the socket from being read, such as a watch, because the client's close would go unnoticed.
    */
-  #checkForStall(response: ServerResponse, unsentBefore: number | null): void {
+  #checkForStall(response: ServerResponse, sentBefore: number | null): void {
     this.#limit({ kind: 'running', response }, stallCheckMs, () => {
-      const unsent = response.writableEnded || this.#isFull ? unsentBytesOf(this.#socket) : null;
-      if (unsent !== null && unsent === unsentBefore) this.#socket.destroy();
-      else this.#checkForStall(response, unsent);
+      const sent = response.writableEnded || this.#isFull ? this.stream.sentBytes : null;
+      if (sent !== null && sent === sentBefore) this.#socket.destroy();
+      else this.#checkForStall(response, sent);
     });
   }
 
   #responded(response: ServerResponse): void {
     if (this.#state.kind !== 'running' || this.#socket.destroyed) return;
-    if (this.#isStopping) {
+    if (this.#state.response !== response) {
+      // A handler has destroyed a response that waited for its turn.
+      this.#socket.destroy();
+      return;
+    }
+    const next = this.#queue[1];
+    if (!this.stream.writable || (this.#isStopping && next?.handle !== null)) {
       this.#close();
       return;
     }
-    if (response.req.complete) this.#awaitRequest();
+    this.#queue.shift();
+    if (next !== undefined) {
+      this.#run(next.response);
+      this.#startHandler(next);
+    } else if (response.req.complete) this.#awaitRequest();
     else this.#limit({ kind: 'skipping', response }, requestTimeoutMs, () => this.#close());
+    if (this.#refusal !== null) this.refuse(this.#refusal);
     // Requests that are answered without waiting would otherwise follow each other in one turn of the event loop.
     if (this.#feed.length > 0) this.#clock.defer(() => this.#advance());
     else this.#advance();
@@ -207,9 +287,11 @@ export class HttpConnection {
     this.#advance();
   }
 
-  #endOfRequests(): void {
-    if (this.#state.kind === 'idle') this.#close();
-    else this.refuse(refusals.cutOff);
+  #closed(): void {
+    this.#enter({ kind: 'closing' }, null);
+    this.stream.destroy();
+    // Before version 26, Node.js may tell only the response that is being sent. The other calls must be cancelled too.
+    for (const { response } of this.#queue.splice(0).slice(1)) response.destroy().emit('close');
   }
 
   /**
@@ -220,12 +302,17 @@ export class HttpConnection {
     const socket = this.#socket;
     const state = this.#state;
     if (state.kind === 'closing' || socket.destroyed) return;
-    const isSending = this.#feed.length > 0 || ('response' in state && !state.response.req.complete);
+    const isSending = this.#feed.length > 0 || this.#isWithinHeaders || this.#isWithinBody();
     this.#limit({ kind: 'closing' }, lingerMs, () => socket.destroy());
     this.#feed.clear();
-    socket.resume().end(() => {
-      if (this.#isStopping && !isSending) socket.destroy();
-    });
+    socket.resume();
+    const end = (): void => {
+      socket.end(() => {
+        if (this.#isStopping && !isSending) socket.destroy();
+      });
+    };
+    if (this.stream.writableFinished) end();
+    else this.stream.once('finish', end).end();
   }
 
   #limit(state: State, timeoutMs: number, expire: () => void): void {
@@ -237,10 +324,4 @@ export class HttpConnection {
     this.#timer = timer;
     this.#state = state;
   }
-}
-
-/** `writableLength` counts a write in full until its last byte has left. Node.js has no public name for the rest of it. */
-function unsentBytesOf(socket: Socket): number {
-  const handle = Reflect.get(socket, '_handle') as { readonly writeQueueSize?: number } | null | undefined;
-  return socket.writableLength + (handle?.writeQueueSize ?? 0);
 }

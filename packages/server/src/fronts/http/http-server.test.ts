@@ -187,6 +187,21 @@ test('a pipelined read sees the write before it, also if the client has ended it
   assert.match(await received(socket), /^HTTP\/1\.1 204 [^]*\r\n\r\noneHTTP[^]*"value":"dHdv"/);
 });
 
+test('a pipelined transaction that only reads stays between the writes around it', async () => {
+  await using frontend = await TestFrontend.open();
+  const request = (line: string, body: string): string =>
+    `${line} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+  const read = request(
+    'POST /v3/kv/txn',
+    '{"success":[{"request_range":{"key":"YQ==","serializable":true}}]}',
+  );
+  const socket = await frontend.connect();
+  socket.end(
+    request('PUT /kv/a', 'one') + request('PUT /kv/a', 'two') + read + request('PUT /kv/a', 'three'),
+  );
+  assert.match(await received(socket), /"value":"dHdv"/);
+});
+
 test('a connection is closed if it sends nothing, or no complete request, for too long', async () => {
   const clock = new ManualClock();
   await using frontend = await TestFrontend.open(clock);

@@ -59,8 +59,8 @@ export class HttpServer implements Front {
   /** Accepts a connection. Bytes that were read from it must have been put back (`unshift`). */
   accept(socket: Socket): void {
     const connection = new HttpConnection(socket, this.#clock);
-    this.#connections.set(socket, connection);
-    socket.once('close', () => this.#connections.delete(socket));
+    this.#connections.set(connection.stream, connection);
+    socket.once('close', () => this.#connections.delete(connection.stream));
     connection.start(this.#server);
   }
 
@@ -96,11 +96,12 @@ export class HttpServer implements Front {
     const connection = this.#connections.get(request.socket);
     const refusal = headRefusal(request) ?? unmet;
     useOriginForm(request);
-    if (connection?.begin(response) !== true) return;
-    // The connection may have been accepted after the stop, such as at the end of its TLS handshake.
-    if (this.#stopping) connection.stop();
-    if (refusal === null) this.answer(response);
-    else connection.refuse(refusal);
+    connection?.begin(response, () => {
+      // The connection may have been accepted after the stop, such as at the end of its TLS handshake.
+      if (this.#stopping) connection.stop();
+      if (refusal === null) this.answer(response);
+      else connection.refuse(refusal);
+    });
   }
 
   #refuse(socket: Duplex, refusal: Answer): void {

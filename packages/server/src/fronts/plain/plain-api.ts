@@ -5,20 +5,24 @@ import {
   replicaFailure,
   Reservation,
   toApiError,
+  type WriteOrder,
 } from '@quorate/api/internal';
 import type { FrontContext } from '../front.ts';
 import { writeAnswer } from '../gateway/answer-writer.ts';
 import { HttpCall } from '../gateway/http-call.ts';
 import { readBody } from '../gateway/request-body.ts';
 import type { HttpRequest, HttpResponse } from '../http-messages.ts';
+import { isOrderedWrite } from '../pipelined-writes.ts';
 import { writeEvents } from './event-stream.ts';
 
 /** Carries the routes of `/kv/` over connections. It only adapts: `PlainRoutes` of the API decides what is answered. */
 export class PlainApi {
   readonly #context: FrontContext;
   readonly #bodyTimeoutMs: number;
+  readonly #order: WriteOrder;
 
-  constructor(context: FrontContext, bodyTimeoutMs: number) {
+  constructor(context: FrontContext, bodyTimeoutMs: number, order: WriteOrder) {
+    this.#order = order;
     this.#context = context;
     this.#bodyTimeoutMs = bodyTimeoutMs;
   }
@@ -28,6 +32,7 @@ export class PlainApi {
     const call = new HttpCall(request, response);
     // It holds the request while the call waits, and then the answer until that is read.
     const held = new Reservation(api.memory, call.connection);
+    if (isOrderedWrite(request)) call.batch = this.#order.enter(call.connection);
     try {
       const body = await this.#readValue(request, held);
       held.resize(body.length);
@@ -44,6 +49,7 @@ export class PlainApi {
       if (failure === null) throw error;
       send(response, failureAnswer(failure));
     } finally {
+      call.batch?.end();
       held.resize(0);
     }
   }

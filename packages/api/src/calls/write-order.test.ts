@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { PutRequest } from '@quorate/protocol';
+import type { Call } from '@quorate/replica';
+import { ManualClock } from '@quorate/replica/testing';
+import { SoloMember } from '../testing/solo-member.ts';
+import { WriteOrder } from './write-order.ts';
+
+/** One connection to a member that queues every write at once, except that of the key `held`. */
+function open() {
+  const clock = new ManualClock();
+  const member = new SoloMember(clock);
+  const keys: string[] = [];
+  const order = new WriteOrder({
+    clock,
+    linearize: async (call) => member.linearize(call),
+    propose: async (body, call: Call & { onQueued?: () => void }) => {
+      assert(body.$case === 'put');
+      keys.push(String(body.put.key));
+      if (keys.at(-1) !== 'held') call.onQueued?.();
+      return member.propose(body, call);
+    },
+  });
+  const connection = { remoteAddress: '127.0.0.1' };
+  const enter = (key: string) => {
+    const turn = order.enter(connection);
+    const put = PutRequest.create({ key: Buffer.from(key) });
+    return { ...turn, put: () => void turn.propose({ $case: 'put', put }, { deadlineMs: 3_600_000 }) };
+  };
+  const proposed = async (): Promise<string> => {
+    await clock.advance(1);
+    return keys.join(' ');
+  };
+  return { enter, proposed };
+}
+
+test('writes go together in the order of their requests, and later ones wait for their answers', async () => {
+  const { enter, proposed } = open();
+  const [a, refused, b, c] = [enter('a'), enter('refused'), enter('b'), enter('c')];
+  b.put();
+  refused.end();
+  assert.equal(await proposed(), '');
+  a.put();
+  assert.equal(await proposed(), 'a b');
+  c.put();
+  a.end();
+  assert.equal(await proposed(), 'a b');
+  b.end();
+  assert.equal(await proposed(), 'a b c');
+});
+
+test('nothing overtakes a write that waits outside the queue of the replica', async () => {
+  const { enter, proposed } = open();
+  const [held, next] = [enter('held'), enter('next')];
+  held.put();
+  next.put();
+  assert.equal(await proposed(), 'held');
+  held.end();
+  assert.equal(await proposed(), 'held next');
+});

@@ -1,0 +1,90 @@
+import type { CommandBody, CommandResponse } from '@quorate/kv';
+import type { Call } from '@quorate/replica';
+import type { Member } from '../member.ts';
+import { type Batch, CallContext } from './call-context.ts';
+import type { Connection } from './fair-pool.ts';
+
+type Proposer = Pick<Member, 'propose' | 'linearize' | 'clock'>;
+
+/** The position of one request among those of its connection. */
+export type WriteTurn = Batch & {
+  /** For a request that proposes nothing through this turn. Resolves when all before it have ended. */
+  awaitEarlier(): Promise<void>;
+  /** Must be called when the request has its answer. */
+  end(): void;
+};
+
+/** `step` is what the request waits to do. It returns whether the next write may follow at once. */
+type Slot = { step: (() => boolean) | null; mustBeFirst: boolean };
+
+/**
+ * Proposes the pipelined writes of each connection in the order of their requests, however long their logins take.
+ *
+ * They go in waves. A wave enters the replica's queue at once, so it shares a flush. The next wave waits for its answers,
+ * because a write that a failed leader has lost is proposed again, and nothing may overtake it meanwhile.
+ * The front limits the number of requests.
+ */
+export class WriteOrder {
+  readonly #member: Proposer;
+  readonly #queues = new WeakMap<Connection, Slot[]>();
+
+  constructor(member: Proposer) {
+    this.#member = member;
+  }
+
+  /** Call this in the order of the requests. */
+  enter(connection: Connection): WriteTurn {
+    const queue = this.#queues.get(connection) ?? [];
+    const slot: Slot = { step: null, mustBeFirst: false };
+    this.#queues.set(connection, queue);
+    queue.push(slot);
+    const wait = (step: () => boolean, mustBeFirst: boolean): void => {
+      Object.assign(slot, { step, mustBeFirst });
+      if (queue[0] === slot) this.#schedule(queue);
+    };
+    return {
+      propose: (body, call) =>
+        new Promise((resolve) => wait(() => this.#propose(body, call, resolve), false)),
+      linearize: (call, keys) => this.#member.linearize(call, keys),
+      awaitEarlier: () =>
+        new Promise((resolve) =>
+          wait(() => {
+            resolve();
+            return false;
+          }, true),
+        ),
+      end: () => {
+        const index = queue.indexOf(slot);
+        queue.splice(index, 1);
+        if (index === 0) this.#schedule(queue);
+      },
+    };
+  }
+
+  #schedule(queue: readonly Slot[]): void {
+    if (!queue[0]?.step) return;
+    if (queue.every(({ step }) => step !== null)) sendWave(queue);
+    // The requests that came in the same packet are about to propose.
+    else this.#member.clock.defer(() => sendWave(queue));
+  }
+
+  /** Returns false if the replica lets the write wait outside its queue, such as for space or for the date. */
+  #propose(body: CommandBody, call: Call, resolve: (answer: Promise<CommandResponse>) => void): boolean {
+    let isQueued = false;
+    const onQueued = (): void => {
+      isQueued = true;
+    };
+    if (call instanceof CallContext) call.resume(this.#member.clock.monotonicMs());
+    resolve(this.#member.propose(body, Object.assign(call, { onQueued })));
+    return isQueued;
+  }
+}
+
+function sendWave(queue: readonly Slot[]): void {
+  for (const slot of queue) {
+    const { step } = slot;
+    if (step === null || (slot.mustBeFirst && slot !== queue[0])) return;
+    slot.step = null;
+    if (!step()) return;
+  }
+}
