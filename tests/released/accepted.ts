@@ -148,8 +148,8 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     file: 'commands/undo.long.test.ts',
     kind: 'changed-behaviour',
     reason:
-      '`undo` brings a key whose TTL has not run out back with its original expiry, if that is later than `--ttl`. ' +
-      'A script that shortened the life of such keys with that option no longer does. ' +
+      '`undo` brings a key whose TTL has not run out back with its original expiry, even if it gets `--ttl`. ' +
+      'A script that gave such keys a new TTL with that option no longer does. ' +
       'The change was made because `undo` without the option left these keys out and exited with 0, unlike in 0.2.0.',
     tests: {
       'a deleted or overwritten key with a TTL comes back with a new one': [

@@ -1,7 +1,7 @@
 import { jobsPrefix } from '../jobs/job-records.ts';
 import type { ChangeList } from './change-list.ts';
 import type { Entry, Pair } from './entries.ts';
-import { endOf, isLock, type PastLeases } from './past-leases.ts';
+import { isLock, type PastLeases } from './past-leases.ts';
 
 /** What happens to a key. `skip`: its lease has ended or it is a lock, so it does not come back. */
 export type Action = 'create' | 'update' | 'delete' | 'skip';
@@ -44,16 +44,14 @@ export type DifferenceOptions = WriteRules & {
 export type WriteRules = {
   /** The keys of scheduled jobs are put back too, so that finished runs may be repeated. */
   readonly includesJobs: boolean;
-  /** Keys that had a TTL, or whose lease has ended, come back without one. */
+  /** Keys whose lease has ended come back without one. */
   readonly makePermanent: boolean;
-  /** Unless it is 0, they come back with this time to live, or with their own if more of that is left. */
+  /** Unless it is 0, they come back with this time to live. */
   readonly newTtlSeconds: number;
 };
 
 const jobKey = new RegExp(`${jobsPrefix}[^/]+/(?:job|requested|running|runs/[\\d:.T-]{23}Z)$`);
 const jobValue = /^\{(?:\}|"(?:expression|dueAt|state)":)/;
-/** A cluster tells the rest of a lease in whole seconds. */
-const roundingMs = 1_000;
 const shownValueBytes = 256;
 /** The leases of so many keys are looked up at the same time. */
 const group = { keysMax: 128, bytes: 4 * 1024 * 1024 };
@@ -71,10 +69,8 @@ export async function findDifference(
   let locks = 0;
   const jobs = { left: 0, written: 0 };
   const shown: Shown[] = [];
-  const lifeSeconds = makePermanent ? Infinity : newTtlSeconds;
   for await (const differing of groupsThatDiffer(pairs)) {
     const fates = await pastLeases.fatesOf(differing.flatMap(({ past }) => past ?? []));
-    const presentFates = await pastLeases.fatesOf(newTtlSeconds > 0 ? withOtherLease(differing) : []);
     for (const { key, past, present } of differing) {
       const isJob = isOfJob(past) || isOfJob(present);
       if (isJob && !includesJobs) {
@@ -82,21 +78,15 @@ export async function findDifference(
         continue;
       }
       const fate = fates.get(past?.lease ?? 0n);
-      // A key with a second left must not get less from the rules than one that has just expired.
-      const isProlonged = present?.lease !== past?.lease && pastLeases.endsWithin(fate, lifeSeconds);
-      const losesLease = past !== null && (isProlonged || fate?.kind === 'ended' || fate?.kind === 'unknown');
-      const endsAtMs = isProlonged ? 0 : endOf(fate);
+      const hasEnded = past !== null && (fate?.kind === 'ended' || fate?.kind === 'unknown');
+      const endsAtMs = fate !== undefined && 'endsAtMs' in fate ? fate.endsAtMs : 0;
       const hasOtherLease = past !== null && isBack(past, present, true);
       if (fate?.kind === 'forgotten' && hasOtherLease) continue;
-      const lease = losesLease ? 0n : (past?.lease ?? 0n);
-      const ttlSeconds = losesLease ? newTtlSeconds : 0;
-      const isCutShort =
-        isProlonged &&
-        hasOtherLease &&
-        endOf(presentFates.get(present?.lease ?? 0n)) < endOf(fate) - roundingMs;
-      if (losesLease && !isCutShort && isBack(past, present, ttlSeconds > 0)) continue;
-      const isFreedLock = !losesLease && present === null && past !== null && isLock(past);
-      const staysAway = (losesLease || isFreedLock) && !makePermanent && newTtlSeconds === 0;
+      const lease = hasEnded ? 0n : (past?.lease ?? 0n);
+      const ttlSeconds = hasEnded ? newTtlSeconds : 0;
+      if (hasEnded && isBack(past, present, ttlSeconds > 0)) continue;
+      const isFreedLock = !hasEnded && present === null && past !== null && isLock(past);
+      const staysAway = (hasEnded || isFreedLock) && !makePermanent && newTtlSeconds === 0;
       const action = staysAway ? 'skip' : actionFor(past, present);
       counts[action] += 1;
       if (counts[action] <= limit) {
@@ -106,7 +96,7 @@ export async function findDifference(
       if (staysAway && fate?.kind === 'unknown' && !hasOtherLease) ttls.unknown += 1;
       if (staysAway) continue;
       if (isJob) jobs.written += 1;
-      if (losesLease) leases[makePermanent ? 'dropped' : 'replaced'] += 1;
+      if (hasEnded) leases[makePermanent ? 'dropped' : 'replaced'] += 1;
       if (lease !== 0n) leases.kept += 1;
       if (endsAtMs > 0) ttls.kept += 1;
       if (present !== null && present.lease !== 0n) leases.disturbed += 1;
@@ -162,13 +152,6 @@ function copyOf(entry: Entry | null): Entry | null {
 function isBack(past: Entry, present: Entry | null, hasTtl: boolean): boolean {
   if (present === null || Buffer.compare(past.value, present.value) !== 0) return false;
   return hasTtl === (present.lease !== 0n);
-}
-
-/** The present entries that have their past value under another lease. */
-function withOtherLease(differing: readonly Pair[]): readonly Entry[] {
-  return differing.flatMap(({ past, present }) =>
-    past !== null && present !== null && isBack(past, present, true) ? [present] : [],
-  );
 }
 
 function isSame(a: Entry, b: Entry): boolean {

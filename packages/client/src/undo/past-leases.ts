@@ -16,11 +16,6 @@ export type LeaseFate =
   | { readonly kind: 'alive' | 'forgotten'; readonly endsAtMs: number }
   | { readonly kind: 'ended' | 'unknown' };
 
-/** When a TTL that has time left ends. 0 for any other lease, and for none. */
-export function endOf(fate: LeaseFate | undefined): number {
-  return fate !== undefined && 'endsAtMs' in fate ? fate.endsAtMs : 0;
-}
-
 /** Whether it is the key of a lock or an election, which ends with the id of its lease. */
 export function isLock({ key, lease }: Entry): boolean {
   return (
@@ -48,11 +43,6 @@ export class PastLeases {
     return new Map(
       await Promise.all([...leased].map(async ([id, entry]) => [id, await this.#fateOf(entry)] as const)),
     );
-  }
-
-  /** Whether it is a TTL that has time left, but less than so many seconds. */
-  endsWithin(fate: LeaseFate | undefined, seconds: number): boolean {
-    return seconds > 0 && endOf(fate) > 0 && endOf(fate) < dateOf(this.#cluster) + seconds * 1000;
   }
 
   async #fateOf(entry: Entry): Promise<LeaseFate> {

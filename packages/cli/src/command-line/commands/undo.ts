@@ -8,7 +8,7 @@ import { toBytes, withEscapes } from './key-range.ts';
 
 const description = `Reverts the keys under a prefix to an earlier time or revision, in the running cluster. It reads the cluster's own history, or the backup if that is compacted.
 
-It shows the difference and asks first. The changes are new revisions, which watchers see. If a key that it would write has changed since the preview, it names the key and fails. Keys with a TTL come back with their original expiry, unless --ttl or --make-permanent gives them longer. Keys that would have expired, locks, and others whose lease has ended, come back only with --ttl or --make-permanent. If it cannot tell whether a key would have expired, it leaves the key out and exits with 1.
+It shows the difference and asks first. The changes are new revisions, which watchers see. If a key that it would write has changed since the preview, it names the key and fails. Keys with a TTL come back with their original expiry. Keys that would have expired, locks, and others whose lease has ended, come back only with --ttl or --make-permanent. If it cannot tell whether a key would have expired, it leaves the key out and exits with 1.
 
 An undo that fits into one transaction is atomic. A larger one takes several, and keeps the old values in --state-dir until it finishes. If it is interrupted, run it again: it skips keys that others have changed meanwhile. It prints the revision that undoes the undo.`;
 
@@ -27,10 +27,10 @@ export function addUndo(program: Command, cli: Invocation): void {
     .addOption(
       new Option(
         '--ttl <duration>',
-        'restore keys whose lease has ended or whose TTL would end sooner, with this TTL: 60s or 1h',
+        'restore keys whose lease has ended, with this TTL: 60s or 1h',
       ).conflicts('makePermanent'),
     )
-    .option('--make-permanent', 'restore keys whose lease has ended or that had a TTL, without a lease')
+    .option('--make-permanent', 'restore keys whose lease has ended, without a lease')
     .option('--skip-changed', 'skip keys that have changed since the preview, and write the others')
     .option('--include-jobs', 'also revert scheduled jobs, which may repeat finished runs')
     .option(

@@ -11,10 +11,7 @@ const rules = { origin: '', limit: 0, makePermanent: false, newTtlSeconds: 0, in
 type TestCluster = Awaited<ReturnType<typeof openTestCluster>>;
 
 /** Deletes the prefix. Returns a function that prepares the undo of that, or resumes it. */
-async function deleteByMistake({
-  client,
-  clock,
-}: TestCluster): Promise<(chosen?: Partial<typeof rules>) => Promise<Undo>> {
+async function deleteByMistake({ client, clock }: TestCluster): Promise<() => Promise<Undo>> {
   const revision = (await client.deleteRange({ prefix })).revision - 1;
   const cluster = { client, call: {}, clock };
   const journal = new UndoJournal(
@@ -25,8 +22,7 @@ async function deleteByMistake({
   const open = async () =>
     (await pastInHistory(cluster, prefix, { revision, atMs: null, askedMs: null })) ??
     assert.fail('compacted');
-  return (chosen) =>
-    Undo.prepare(cluster, journal, { ...rules, ...chosen, prefix, to: { revision } }, { open });
+  return () => Undo.prepare(cluster, journal, { ...rules, prefix, to: { revision } }, { open });
 }
 
 test('keys come back with their expiry, without locks and those that expire before or after the preview', async () => {
@@ -70,23 +66,4 @@ test('a resumed undo gives keys the time that they have left, even if the cluste
   assert.equal(await client.count({ prefix }), 131);
   await clock.sleep(3_500);
   assert.equal(await client.count({ prefix }), 0);
-});
-
-test('a new TTL, or none, prolongs returning keys once, and shortens none', async () => {
-  await using cluster = await openTestCluster({ members: 1 });
-  const { client, clock } = cluster;
-  const ttls = { 'k/short': 60, 'k/cut': 120, 'k/long': 3_600 };
-  for (const [key, ttlSeconds] of Object.entries(ttls)) await client.put(key, '', { ttlSeconds });
-  const prepare = await deleteByMistake(cluster);
-  await client.put('k/cut', '', { ttlSeconds: 10 });
-  const minutesAfter = async (chosen: Partial<typeof rules>): Promise<number[]> => {
-    await using undo = await prepare(chosen);
-    await undo.write(false);
-    return await Promise.all(Object.keys(ttls).map(async (key) => Math.round((await client.ttl(key))! / 60)));
-  };
-  assert.deepEqual(await minutesAfter({ newTtlSeconds: 600 }), [10, 10, 60]);
-  await clock.sleep(45_000);
-  assert.deepEqual(await minutesAfter({ newTtlSeconds: 600 }), [9, 9, 59]);
-  await client.deleteRange({ prefix });
-  assert.deepEqual(await minutesAfter({ makePermanent: true }), [Infinity, Infinity, Infinity]);
 });

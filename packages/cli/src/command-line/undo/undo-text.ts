@@ -72,7 +72,7 @@ function differenceText({ counts, leases, ttls, locks = 0, jobs, shown }: Differ
       'Not restored (!), because they are locks. --ttl or --make-permanent restores them with their lease',
     ],
     [kept, 'Restored with their original expiry'],
-    [leases.dropped, 'Permanent from now on, because the lease has ended or was a TTL'],
+    [leases.dropped, 'Permanent from now on, because the lease has ended'],
     [
       leases.replaced,
       'Restored with a new TTL, even if the old one has expired. Any lock among them is held for that long',
