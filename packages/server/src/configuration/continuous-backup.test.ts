@@ -22,7 +22,13 @@ test('backup-url alone turns the continuous backup on, for seven days', () => {
 });
 
 test('the retention takes days, and needs a unit', () => {
-  for (const [text, hours] of Object.entries({ '30d': 720, '1.5d': 36, '1d12h': 36, '90m': 1.5 })) {
+  for (const [text, hours] of Object.entries({
+    '30d': 720,
+    '1.5d': 36,
+    '1d12h': 36,
+    '1d+12h': 36,
+    '90m': 1.5,
+  })) {
     const { continuousBackup } = parse(url, `--backup-retention=${text}`).configuration;
     assert.equal(continuousBackup?.retentionMs, hours * hourMs, text);
   }

@@ -59,7 +59,7 @@ export const continuousBackupOptions = {
 
 /** A plain number is refused: whoever means days would lose the backup after seconds. */
 function parseRetention(value: string): number {
-  const ms = /[a-z]/.test(value) ? parseDuration(value.trim(), 's') : Number.NaN;
+  const ms = /[a-z]/.test(value) ? parseDuration(value.trim().replace('d+', 'd'), 's') : Number.NaN;
   if (ms >= 60_000 && ms <= 3_650 * dayMs) return ms;
   throw new MalformedValue(`"${value}" is no time of 1m to 3650d; write it with a unit, as 36h or 30d`);
 }
