@@ -38,11 +38,11 @@ test('other work gets a turn while very many watchers are closed', async () => {
 
 test('watchers that may be forgotten queue 4 MiB together, and beyond that keep only their position', async () => {
   const pool = new WatchPool(new Caller(toSettings({ endpoints: '127.0.0.1:1' })));
-  const receive = async (isAwaited = false) => {
+  const receive = async (isAwaited = false, bytes = 2 * 2 ** 20) => {
     const watcher = new Watcher(pool, WatchCreateRequest.create({}), 0, { clusterId: 0n, revision: 0 });
     watcher.created(4);
     if (isAwaited) await watcher.ready();
-    watcher.receive([toPut('a@7')], 7, 2 * 2 ** 20);
+    watcher.receive([toPut('a@7')], 7, bytes);
     return watcher;
   };
   const watchers = [await receive(), await receive(), await receive(), await receive(true)];
@@ -55,6 +55,7 @@ test('watchers that may be forgotten queue 4 MiB together, and beyond that keep 
       [8, true],
     ],
   );
+  assert.equal((await receive(false, 100)).next, 8);
   for (const watcher of watchers) watcher.close();
   assert.equal((await receive()).next, 8);
 });

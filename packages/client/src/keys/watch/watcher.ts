@@ -4,6 +4,8 @@ import { toBatches, type WatchBatch } from './watch-event.ts';
 
 /** A watcher leaves its stream when this much waits for its consumer, and returns when a quarter of it is left. */
 const queueMaxBytes = 4 * 1024 * 1024;
+/** What a watcher may queue before its loop, however much forgotten ones hold. */
+const queueMinBytes = 4 * 1024;
 /** The approximate memory for a response, and for each of its events, without keys and values. */
 const overheadBytes = 384;
 
@@ -187,7 +189,12 @@ export class Watcher {
     const last = batches.at(-1);
     if (last === undefined) return;
     const from = Math.min(this.next, (batches[0] ?? last).revision);
-    if (this.#mayBeForgotten && !this.#owner.hasRoomForUnattended) {
+    const queued = { batches, from, bytes: bytes + (events.length + 1) * overheadBytes };
+    if (
+      this.#mayBeForgotten &&
+      this.#queuedBytes + queued.bytes > queueMinBytes &&
+      !this.#owner.hasRoomForUnattended
+    ) {
       // A loop would fetch these events again.
       this.next = from;
       this.#advancedTo = 0;
@@ -196,7 +203,6 @@ export class Watcher {
     this.next = last.revision + 1;
     if (events.length > 0) this.#eventsFrom = this.next;
     if (this.#wake(batches)) return;
-    const queued = { batches, from, bytes: bytes + (events.length + 1) * overheadBytes };
     this.#queue.push(queued);
     this.#count(queued.bytes);
     if (this.#queuedBytes >= queueMaxBytes) this.group?.remove(this);
