@@ -85,6 +85,7 @@ export class Applier implements AnswerReceiver {
     const endMs = clock.monotonicMs();
     if (endMs - startMs > slowBatchMs) this.#slowCount += 1;
     this.longApplies.add(startMs, endMs);
+    this.#writes.admission.applyingMs += endMs - startMs;
     const last = entries.findLast(({ index }) => index <= store.appliedIndex);
     if (last === undefined) return null;
     if (last === entries.at(-1)) {

@@ -29,7 +29,10 @@ export class ForwardedWrites implements Feature {
     // In an overload, they are taken to have as much time as the writes that were refused.
     const tooShortMs = admission.shedder.tooShortMs ?? 0;
     const timeMs = tooShortMs >= timeoutMinMs ? tooShortMs : timeoutMaxMs + 2 * electionTimeoutMs;
-    if (!admission.refuses({ deadlineMs: clock.monotonicMs() + timeMs, caller: this }, proposals.length))
+    const bytes = proposals.reduce((sum, { data }) => sum + data.length, 0);
+    if (
+      !admission.refuses({ deadlineMs: clock.monotonicMs() + timeMs, caller: this }, bytes, proposals.length)
+    )
       return false;
     const ids = proposals.map(({ id }) => id);
     const reason = 'uncommitted-limit';

@@ -151,7 +151,7 @@ export class PendingWrites {
     if (this.#pending.size >= this.#maxCount || this.#bytes + heldBytes > this.#maxBytes) {
       throw new ReplicaError('overloaded', `${this.#pending.size} writes are waiting already`);
     }
-    if (this.admission.refuses(call)) {
+    if (this.admission.refuses(call, heldBytes)) {
       throw new ReplicaError('overloaded', 'the writes before this one take too long');
     }
     const { promise, resolve, reject } = Promise.withResolvers<CommandResponse>();

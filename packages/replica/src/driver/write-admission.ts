@@ -2,21 +2,38 @@ import type { Call } from '../call.ts';
 import { LoadShedder, type QueueTicket } from '../load-shedder.ts';
 import type { Clock } from '../ports.ts';
 
-export type AdmissionClock = Pick<Clock, 'monotonicMs' | 'defer'>;
+export type AdmissionClock = Pick<Clock, 'monotonicMs' | 'defer'> & {
+  /** How long the event loop has waited for events since its start. A simulated clock lacks it, because work takes no time there. */
+  idleMs?(): number;
+};
 
 /** Abandoned writes are taken for lost when none has joined them for so long. Nobody is told of a lost forwarded write. */
 const abandonedMaxMs = 10_000;
+/** Up to this size, a write costs the processor little more than its refusal. */
+const smallMaxBytes = 4096;
+/** The shortest time over which the use of the processor is measured. */
+const periodMinMs = 250;
 
-/** Refuses the writes of clients that would wait for too long, from their arrival here until they are applied. */
+/**
+ * Refuses the writes of clients that would wait for too long, from their arrival here until they are applied.
+ *
+ * It refuses no small write while requests use up the processor. Their retries would take the time that the admitted writes need,
+ * so those would stay slow, and the refusals would never end.
+ */
 export class WriteAdmission {
   readonly #clock: AdmissionClock;
   readonly shedder: LoadShedder;
+  /** The time that applying has taken in this period. A refusal does save that. */
+  applyingMs = 0;
   readonly #abandonedMax: number;
   /** Proposed writes whose callers have gone, by sequence number. The cluster still works on them. */
   readonly #abandoned = new Map<number, QueueTicket>();
   #abandonedMs = 0;
   /** The callers that were refused in this turn of the event loop. */
   readonly #refused = new Set<object>();
+  #period = { fromMs: 0, idleMs: 0 };
+  /** Whether the event loop was hardly idle in the last period, and not mostly because it applied entries. */
+  #isSaturated = false;
 
   constructor(clock: AdmissionClock, abandonedMax: number) {
     this.#clock = clock;
@@ -25,13 +42,14 @@ export class WriteAdmission {
   }
 
   /**
-   * Whether `count` writes must be refused. Otherwise each takes a ticket of `shedder`. Clients rely on the order of writes that they
-   * send together, so those right behind a refused one are refused, too.
+   * Whether `count` writes of together `bytes` must be refused. Otherwise each takes a ticket of `shedder`. Clients rely on the order
+   * of writes that they send together, so those right behind a refused one are refused, too.
    */
-  refuses({ caller, deadlineMs }: Call, count = 1): boolean {
+  refuses({ caller, deadlineMs }: Call, bytes: number, count = 1): boolean {
     const refused = this.#refused;
     if (caller === undefined) return false;
     if (refused.size > 0 && refused.has(caller)) return true;
+    if (this.#isSaturated && bytes <= count * smallMaxBytes) return false;
     if (!this.shedder.refuses(deadlineMs, this.shedder.size + count - 1)) return false;
     if (refused.size === 0) this.#clock.defer(() => refused.clear());
     refused.add(caller);
@@ -62,6 +80,12 @@ export class WriteAdmission {
 
   tick(nowMs: number): void {
     if (nowMs - this.#abandonedMs > abandonedMaxMs) this.forgetAbandoned();
+    const periodMs = nowMs - this.#period.fromMs;
+    if (this.#clock.idleMs === undefined || periodMs < periodMinMs) return;
+    const idleMs = this.#clock.idleMs();
+    this.#isSaturated = idleMs - this.#period.idleMs < periodMs / 5 && this.applyingMs < periodMs / 2;
+    this.#period = { fromMs: nowMs, idleMs };
+    this.applyingMs = 0;
   }
 
   #takeAbandoned(sequence: number): QueueTicket | undefined {

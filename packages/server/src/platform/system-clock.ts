@@ -20,6 +20,11 @@ export class SystemClock implements Clock {
     return uptime() * 1000;
   }
 
+  /** How long the event loop has waited for events. The replica asks that before it refuses writes in an overload. */
+  idleMs(): number {
+    return performance.nodeTiming.idleTime;
+  }
+
   setTimer(delayMs: number, callback: () => void): Timer {
     // Node's timers may fire up to a millisecond early, because they round down. `Clock` promises not to.
     return startTimer(Math.ceil(delayMs) + 1, callback);
