@@ -12,6 +12,7 @@ const hint =
  * Invariant: a call waits only while all slots are taken.
  */
 export class CallLimiter {
+  readonly #callsMax: number;
   readonly #queuedMax: number;
   readonly #clock: Clock;
   readonly #backlog: Backlog;
@@ -22,9 +23,11 @@ export class CallLimiter {
   /** While calls wait, a round lasts until as many calls have ended as were in flight at its start. */
   #roundSinceMs = 0;
   #roundLeft = 0;
+  /** The length of the round before this one. 0 in the first. */
+  #earlierRoundMs = 0;
 
   constructor(callsMax: number, queuedMax: number, clock: Clock) {
-    this.#limit = callsMax;
+    this.#limit = this.#callsMax = callsMax;
     this.#queuedMax = queuedMax;
     this.#clock = clock;
     this.#backlog = new Backlog(clock, {
@@ -64,7 +67,7 @@ export class CallLimiter {
       const message = `${this.#active} calls are in flight and ${this.#backlog.size} wait`;
       return Promise.reject(new QuorateError('client-overloaded', message));
     }
-    if (this.#backlog.size === 0) this.#beginRound();
+    if (this.#backlog.size === 0) this.#beginRound(0);
     return new Promise((resolve) => {
       const wait = this.#backlog.add(deadline, resolve);
       if (signal !== undefined) wait.endWith(signal);
@@ -98,17 +101,20 @@ export class CallLimiter {
     });
   }
 
-  #beginRound(): void {
+  #beginRound(earlierRoundMs: number): void {
+    this.#earlierRoundMs = earlierRoundMs;
     this.#roundSinceMs = this.#clock.nowMs();
     this.#roundLeft = this.#active;
   }
 
-  /** At the end of a round, returns its length, which is how long a call holds its slot. Otherwise returns 0. */
+  /** At the end of a round, returns how long a call holds its slot. Otherwise returns 0. */
   #countEnd(): number {
     if ((this.#roundLeft -= 1) > 0) return 0;
-    const sinceMs = this.#roundSinceMs;
-    this.#beginRound();
-    return this.#roundSinceMs - sinceMs;
+    const earlierMs = this.#earlierRoundMs;
+    const roundMs = this.#clock.nowMs() - this.#roundSinceMs;
+    this.#beginRound(roundMs);
+    // One long round may have met a stall that is over. It counts alone only if an overload has lowered the limit.
+    return this.#limit < this.#callsMax ? roundMs : Math.min(roundMs, earlierMs);
   }
 
   #admitWaiting(): void {

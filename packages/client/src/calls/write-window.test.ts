@@ -27,3 +27,31 @@ test('a burst makes the window busy before any answer, and a few writes do not',
   assert.equal(fill(10).window.isBusy, false);
   assert.equal(fill(100).window.isBusy, true);
 });
+
+test('timeouts in a stall set no limit, unless the next writes time out too', () => {
+  const { clock, window, writes } = fill(10);
+  for (const isLimited of [false, true]) {
+    clock.advance(5_000);
+    for (const write of writes) window.release(write, 'timed-out');
+    assert.equal(window.isBusy, isLimited);
+    const deadline = { deadlineMs: clock.nowMs() + 5_000, timeoutMs: 5_000 };
+    if (!isLimited)
+      for (const write of writes) assert.equal(window.acquire(write, deadline, undefined), null);
+  }
+});
+
+test('a timeout sets a limit if answers have come all along, and not if they came only after a stall', () => {
+  for (const [gapsMs, isLimited] of [
+    [[2_000, 2_000, 900], true],
+    [[4_800, 50, 50], false],
+  ] as const) {
+    const { clock, window, writes } = fill(10);
+    for (const gapMs of gapsMs) {
+      clock.advance(gapMs);
+      window.release(writes.pop()!, 'answered');
+    }
+    clock.advance(100);
+    window.release(writes.pop()!, 'timed-out');
+    assert.equal(window.isBusy, isLimited);
+  }
+});

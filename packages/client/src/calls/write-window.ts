@@ -43,6 +43,9 @@ export class WriteWindow {
   /** Whether the limit is below `callsMax`. */
   #isLimiting = false;
   #halvedMs = -Infinity;
+  #answeredMs = -Infinity;
+  /** When a write showed that nothing had been answered for half of the timeout. The writes then in flight have met a stall. */
+  #stalledMs = -Infinity;
   /** When the limit was last set. It is forgotten two timeouts later. */
   #resizedMs = 0;
 
@@ -86,9 +89,13 @@ export class WriteWindow {
   }
 
   release(write: WindowedWrite, end: CallEnd): void {
-    const tookMs = this.#clock.nowMs() - write.admittedMs;
+    const nowMs = this.#clock.nowMs();
+    const tookMs = nowMs - write.admittedMs;
+    const isSilent = Math.min(tookMs, nowMs - this.#answeredMs) > this.#timeoutMs / 2;
+    // Only the first timeout of a silence counts, because writes that share a slow link all time out, too, round after round.
+    if (isSilent && (end === 'answered' || this.#stalledMs <= this.#answeredMs)) this.#stalledMs = nowMs;
     if (end === 'timed-out') this.#noteTimeout(write, tookMs);
-    else if (end === 'answered') this.#noteAnswer(write, tookMs);
+    else if (end === 'answered') this.#noteAnswer(write, tookMs, nowMs);
     this.#slots.release(end);
   }
 
@@ -101,7 +108,8 @@ export class WriteWindow {
     const { active, limit } = this.#slots;
     this.#latestMs = 0;
     // An impatient write must not limit the others.
-    if (tookMs < this.#timeoutMs / 3 || (active <= windowMin && !this.#isLimiting)) return;
+    if (tookMs < this.#timeoutMs / 3) return;
+    if (!this.#isLimiting && (active <= windowMin || write.admittedMs < this.#stalledMs)) return;
     if (limit <= windowMin) {
       // No queue of this client explains the timeout, so the round trip may be longer than it was.
       this.#quickestMs = Infinity;
@@ -112,7 +120,8 @@ export class WriteWindow {
     this.halve(write);
   }
 
-  #noteAnswer(write: WindowedWrite, tookMs: number): void {
+  #noteAnswer(write: WindowedWrite, tookMs: number, nowMs: number): void {
+    this.#answeredMs = nowMs;
     if (tookMs < this.#baseMs || tookMs - this.#latestMs > jumpShare * this.#timeoutMs) this.#baseMs = tookMs;
     this.#latestMs = tookMs;
     this.#quickestMs = Math.min(this.#quickestMs, tookMs);

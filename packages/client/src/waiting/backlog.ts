@@ -23,7 +23,8 @@ export type CallEnd = 'answered' | 'timed-out' | 'unserved';
  *
  * - A call goes on only with enough time left to get its answer.
  * - If calls go on coming after one was too late, all wait for half of their time at most, until the queue is empty and none has
- *   been late for that long. So a burst is served as far as it can be, and a lasting overload leaves time for retries.
+ *   been late for that long. So a burst is served as far as it can be, and a lasting overload leaves time for retries. If calls
+ *   were late only before the queue moved, as in a stall, those that wait already keep their time.
  *
  * No call is refused as it enters, because a program that retries in a loop would then block its own event loop.
  */
@@ -36,7 +37,9 @@ export class Backlog {
   #serviceMs = 0;
   /** When a call was last too late. */
   #lateMs = -Infinity;
-  /** Whether calls have gone on coming after one was too late. */
+  /** Whether the queue had moved by then. */
+  #wasMoving = false;
+  /** Whether calls have gone on coming after one was too late in a moving queue. */
   #isOverloaded = false;
 
   constructor(clock: Clock, errors: QueueErrors) {
@@ -58,8 +61,9 @@ export class Backlog {
       this.#serviceMs = 0;
       this.#lateMs = -Infinity;
     }
-    this.#isOverloaded = this.#lateMs > -Infinity;
-    const dueMs = Math.ceil(deadline.deadlineMs - deadline.timeoutMs / (this.#isOverloaded ? 2 : 20));
+    const isAfterLate = this.#lateMs > -Infinity;
+    this.#isOverloaded = isAfterLate && this.#wasMoving;
+    const dueMs = Math.ceil(deadline.deadlineMs - deadline.timeoutMs / (isAfterLate ? 2 : 20));
     if (this.#timer?.dueMs !== dueMs || !this.#timer.isRunning)
       this.#timer = new WaitTimer(this.#clock, dueMs, () => this.#late());
     return new Wait(this.#waits, deadline, this.#timer, settle);
@@ -74,7 +78,7 @@ export class Backlog {
 
   /** Notes the end of a call that the others waited for. It took `serviceMs` after its own wait, or 0 if that is unknown. */
   noteEnd(end: CallEnd, serviceMs: number): void {
-    if (end === 'timed-out') this.#lateMs = this.#clock.nowMs();
+    if (end === 'timed-out') this.#noteLate();
     else if (end === 'answered' && serviceMs > 0) this.#serviceMs = serviceMs;
   }
 
@@ -87,8 +91,13 @@ export class Backlog {
     for (const wait of this.#waits) wait.end(toError());
   }
 
-  #late(): QuorateError {
+  #noteLate(): void {
     this.#lateMs = this.#clock.nowMs();
+    this.#wasMoving = this.#serviceMs > 0;
+  }
+
+  #late(): QuorateError {
+    this.#noteLate();
     return this.#errors.late();
   }
 

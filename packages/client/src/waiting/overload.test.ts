@@ -195,3 +195,29 @@ for (const [what, roundTripMs, recoveredPeriod] of [
     );
   });
 }
+
+/** Every slot is taken soon after the stall begins, and the client then needs some rounds for the calls that have waited. */
+function stallWithBacklog(stallMs: number): Load {
+  return {
+    options: { callsMax: 20 },
+    workMs: 0,
+    roundTripMs: (nowMs) => 50 + (nowMs >= 5_000 ? Math.max(0, 5_000 + stallMs - nowMs) : 0),
+    callsPerStep: () => 2,
+    call: manyKeys,
+  };
+}
+
+test('the calls that have waited in the client during a stall are served after it', async () => {
+  assert.equal((await run(stallWithBacklog(1_300))).errors.length, 0);
+});
+
+test('a stall amid a burst does not end the rest of it', async () => {
+  const callsPerStep = (nowMs: number): number => (nowMs === 4_800 ? 200 : 0);
+  assert.equal((await run({ ...stallWithBacklog(1_100), callsPerStep })).errors.length, 0);
+});
+
+test('a stall that makes some calls late does not cost those that still have time', async () => {
+  // In 200 ms, 40 calls are made that have less than a fifth of their time left when the stall ends.
+  const { length } = (await run(stallWithBacklog(1_750))).errors;
+  assert.ok(length <= 40, `${length} calls have failed`);
+});
