@@ -18,3 +18,4 @@ export * from './messages.ts';
 export { describeUsage } from './usage-text.ts';
 export { formatDate } from './format-date.ts';
 export { operationsOf } from './transaction-operations.ts';
+export { holdMaxMs, holdMinMs, holdMsFor, runMsOf } from './turn-times.ts';

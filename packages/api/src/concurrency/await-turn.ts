@@ -4,6 +4,7 @@ import { transactionTurns } from '@quorate/replica/internal';
 import type { WaitingParts } from './waiting-call.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { type Method, unary } from '../method.ts';
+import { completeHeader } from '../member.ts';
 import { readsData } from '../rules.ts';
 import { readTransaction } from '../kv/kv-reads.ts';
 
@@ -16,7 +17,7 @@ export const awaitTurn: Method<WaitingParts> = unary({
   routes: [],
   handle: async (
     { member, waitingCalls }: WaitingParts,
-    { id, waitMs, read = { compare: [], success: [], failure: [] } },
+    { id, waitMs, needsTurn, read = { compare: [], success: [], failure: [] } },
     context,
   ) => {
     if (!isReadOnlyTransaction(read))
@@ -28,6 +29,8 @@ export const awaitTurn: Method<WaitingParts> = unary({
     const waiting = waitingCalls.begin(context);
     await turns?.wait(id, { deadlineMs, signal: waiting.signal });
     waiting.close();
+    if (needsTurn === true && turns?.isWaiting(id) === true)
+      return completeHeader(member, { header: undefined, succeeded: false, responses: [] });
     return readTransaction(member, read, context.untilClientDeadline());
   },
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Compare, PutRequest } from '@quorate/protocol';
+import { holdMsFor } from '@quorate/protocol/internal';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { holdMaxMs, queuedMax, TransactionTurns } from './transaction-turns.ts';
 
@@ -84,3 +85,25 @@ test('a full queue takes nobody, and nobody yields to it', () => {
     );
   }
 });
+
+for (const [quickOnes, periods] of [
+  ['keep coming', 4],
+  ['stop', 1],
+]) {
+  test(`after a slow turn that held up a quick one, slow ones wait for ${periods} times as long if quick ones ${quickOnes}`, async () => {
+    const { turns, apply, fail, after } = start();
+    const [slow, quick] = [1_600, 1].map((runMs) => (id) => transaction(id, ['k'], ['k'], holdMsFor(runMs)));
+    for (const txn of [slow(1), slow(2), quick(3)]) fail(txn);
+    for (const txn of [slow(1), quick(3)]) apply(txn, true);
+    fail(slow(4));
+    assert.deepEqual(await after(0), [1, 3]);
+    for (let period = 0; period < periods; period += 1) {
+      assert.equal(turns.mustYield(quick(5)), false);
+      if (periods > 1) apply(quick(5), true);
+      assert.deepEqual(await after(1_600), []);
+    }
+    assert.deepEqual([turns.mustYield(quick(5)), await after(100)], [true, [2]]);
+    apply(slow(2), true);
+    assert.deepEqual(await after(0), [4], 'slow ones alone have all the time');
+  });
+}

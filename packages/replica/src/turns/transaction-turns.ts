@@ -1,26 +1,46 @@
 import type { TxnRequest } from '@quorate/protocol';
+import { holdMaxMs, runMsOf } from '@quorate/protocol/internal';
 import type { Call } from '../call.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
 import type { Clock, Timer } from '../ports.ts';
 import { Footprint } from './footprint.ts';
 
-/** The longest turn. A client that has died keeps others waiting for the rest of its turn. */
-export const holdMaxMs = 5_000;
+export { holdMaxMs };
 /** Beyond these limits a transaction gets no turn. They also bound the time for comparing footprints. */
 export const queuedMax = 1_024;
 const queuedMaxBytes = 512 * 1024;
+/** A transaction is slow beside one whose run is so many times shorter. Its cooldown lasts so many times its turn. */
+const slowRatio = 4;
+/** A shorter run is never slow, because round trips differ by that much. */
+const slowMinMs = 25;
 
-type Queued = {
-  readonly id: number;
+/** What transactions wait for. */
+type Blocker = {
   readonly footprint: Footprint;
-  readonly holdMs: number;
-  /** The number of earlier transactions with which it conflicts. It has its turn when there is none. */
-  earlier: number;
   readonly later: Set<Queued>;
-  /** Ends the turn. */
+  /** Ends the turn, or a period of the cooldown. */
   timer: Timer | null;
+};
+
+type Queued = Blocker & {
+  readonly id: number;
+  readonly holdMs: number;
+  /** The number of its blockers. It has its turn when there is none. */
+  earlier: number;
+  /** How many runs its turn has had. */
+  runs: number;
+  /** Whether it waits for a cooldown, and so blocks nobody. */
+  isParked: boolean;
   /** Ends the wait of its client. */
   wake: (() => void) | null;
+};
+
+/** The time after a slow turn, in which its keys belong to the quick transactions that it has held up. */
+type Cooldown = Blocker & {
+  /** It parks the transactions whose run takes so long. */
+  slowMs: number;
+  /** Whether a quick transaction has come in the present period. */
+  isUsed: boolean;
 };
 
 /** The turns of each replica. They are no part of its public type. */
@@ -35,6 +55,7 @@ export class TransactionTurns implements Feature {
   readonly #clock: Clock;
   /** By id, in the order of the log. */
   readonly #queue = new Map<number, Queued>();
+  readonly #cooldowns = new Set<Cooldown>();
   #bytes = 0;
   #isStopped = false;
 
@@ -48,11 +69,17 @@ export class TransactionTurns implements Feature {
     if (turn === undefined || turn.holdMs === 0 || this.#queue.size === 0 || this.has(turn.id)) return false;
     const footprint = new Footprint(txn);
     if (!this.#hasRoomFor(footprint)) return false;
-    return this.#queue.values().some((queued) => queued.footprint.conflictsWith(footprint));
+    return this.#queue
+      .values()
+      .some((queued) => !queued.isParked && queued.footprint.conflictsWith(footprint));
   }
 
   has(id: number): boolean {
     return this.#queue.has(id);
+  }
+
+  isWaiting(id: number): boolean {
+    return (this.#queue.get(id)?.earlier ?? 0) > 0;
   }
 
   /** Resolves when the transaction has its turn or is not in the queue, and when the call ends. A later call ends an earlier one. */
@@ -77,8 +104,9 @@ export class TransactionTurns implements Feature {
       const { id, holdMs } = txn.turn;
       const hasFailed = outcome.ok && outcome.response.$case === 'txn' && !outcome.response.txn.succeeded;
       const queued = this.#queue.get(id);
+      if (queued === undefined && this.#cooldowns.size > 0) this.#noteUse(new Footprint(txn), holdMs);
       if (!hasFailed || holdMs === 0) this.#leave(id);
-      else if (queued === undefined) this.#enter(id, new Footprint(txn), Math.min(holdMs, holdMaxMs));
+      else if (queued === undefined) this.#enter(id, new Footprint(txn), holdMs);
       else if (queued.earlier === 0) this.#beginTurn(queued);
     }
   }
@@ -86,28 +114,46 @@ export class TransactionTurns implements Feature {
   stop(): void {
     this.#isStopped = true;
     for (const id of this.#queue.keys()) this.#leave(id);
+    for (const { timer } of this.#cooldowns) timer?.cancel();
   }
 
   #hasRoomFor({ bytes }: Footprint): boolean {
-    return this.#queue.size < queuedMax && this.#bytes + bytes <= queuedMaxBytes;
+    return this.#queue.size + this.#cooldowns.size < queuedMax && this.#bytes + bytes <= queuedMaxBytes;
   }
 
   #enter(id: number, footprint: Footprint, holdMs: number): void {
     if (!this.#hasRoomFor(footprint)) return;
-    const queued: Queued = { id, footprint, holdMs, earlier: 0, later: new Set(), timer: null, wake: null };
-    for (const other of this.#queue.values()) {
-      if (!other.footprint.conflictsWith(footprint)) continue;
-      other.later.add(queued);
-      queued.earlier += 1;
-    }
+    const queued: Queued = {
+      id,
+      footprint,
+      holdMs,
+      earlier: 0,
+      runs: 0,
+      isParked: true,
+      later: new Set(),
+      timer: null,
+      wake: null,
+    };
     this.#queue.set(id, queued);
     this.#bytes += footprint.bytes;
+    const cooldown = this.#cooldowns
+      .values()
+      .find((each) => runMsOf(holdMs) >= each.slowMs && each.footprint.conflictsWith(footprint));
+    if (cooldown === undefined) this.#lineUp(queued);
+    else block(cooldown, queued);
+  }
+
+  #lineUp(queued: Queued): void {
+    for (const other of this.#queue.values())
+      if (!other.isParked && other.footprint.conflictsWith(queued.footprint)) block(other, queued);
+    queued.isParked = false;
     if (queued.earlier === 0) this.#beginTurn(queued);
   }
 
   #beginTurn(queued: Queued): void {
+    queued.runs += 1;
     queued.timer?.cancel();
-    queued.timer = this.#clock.setTimer(queued.holdMs, () => this.#leave(queued.id));
+    queued.timer = this.#clock.setTimer(Math.min(queued.holdMs, holdMaxMs), () => this.#leave(queued.id));
     queued.wake?.();
   }
 
@@ -118,10 +164,64 @@ export class TransactionTurns implements Feature {
     this.#bytes -= queued.footprint.bytes;
     queued.timer?.cancel();
     queued.wake?.();
-    if (queued.earlier > 0) for (const other of this.#queue.values()) other.later.delete(queued);
-    for (const next of queued.later) {
-      next.earlier -= 1;
-      if (next.earlier === 0) this.#beginTurn(next);
-    }
+    if (queued.earlier > 0) this.#unlink(queued);
+    else this.#coolDownAfter(queued);
+    this.#release(queued);
   }
+
+  #unlink(queued: Queued): void {
+    for (const { later } of [...this.#queue.values(), ...this.#cooldowns]) later.delete(queued);
+    queued.earlier = 0;
+  }
+
+  #release({ later }: Blocker): void {
+    for (const next of later) if ((next.earlier -= 1) === 0) this.#beginTurn(next);
+    later.clear();
+  }
+
+  /** Its times come from the log and not from this member's clock, so that all members decide alike. */
+  #coolDownAfter({ footprint, holdMs, runs, later }: Queued): void {
+    const runMs = runMsOf(holdMs);
+    if (runMs < slowMinMs || !later.values().some((next) => runMsOf(next.holdMs) < runMs / slowRatio)) return;
+    const slowMs = Math.max(slowMinMs, runMs / slowRatio);
+    const cooldown: Cooldown = { footprint, slowMs, isUsed: false, later: new Set(), timer: null };
+    this.#cooldowns.add(cooldown);
+    this.#bytes += footprint.bytes;
+    for (const next of later) {
+      if (runMsOf(next.holdMs) < slowMs) continue;
+      later.delete(next);
+      this.#unlink(next);
+      next.isParked = true;
+      block(cooldown, next);
+      this.#release(next);
+    }
+    // A client that fails in its turn over and over must not buy a longer cooldown.
+    this.#continue(cooldown, runMs, slowRatio * Math.min(runs, 2));
+  }
+
+  #noteUse(footprint: Footprint, holdMs: number): void {
+    for (const cooldown of this.#cooldowns)
+      cooldown.isUsed ||= runMsOf(holdMs) < cooldown.slowMs && cooldown.footprint.conflictsWith(footprint);
+  }
+
+  /** A cooldown ends early after a period without quick transactions. */
+  #continue(cooldown: Cooldown, periodMs: number, periods: number): void {
+    cooldown.isUsed = false;
+    cooldown.timer = this.#clock.setTimer(periodMs, () => {
+      if (cooldown.isUsed && periods > 1) return this.#continue(cooldown, periodMs, periods - 1);
+      cooldown.slowMs = Infinity;
+      for (const parked of cooldown.later) this.#lineUp(parked);
+      // Quick commits yield from now on. Those on their way would still spoil a slow run that began at once.
+      cooldown.timer = this.#clock.setTimer(periodMs / slowRatio ** 2, () => {
+        this.#cooldowns.delete(cooldown);
+        this.#bytes -= cooldown.footprint.bytes;
+        this.#release(cooldown);
+      });
+    });
+  }
+}
+
+function block(blocker: Blocker, queued: Queued): void {
+  blocker.later.add(queued);
+  queued.earlier += 1;
 }

@@ -38,6 +38,8 @@ export type AwaitTurnRequest = {
   waitMs: number;
   /** A transaction that only reads. */
   read: TxnRequest | undefined;
+  /** Do not read without the turn: answer without `succeeded` instead, so that the client can go on waiting. */
+  needsTurn?: boolean | undefined;
 };
 
 export const AwaitTurnRequest: MessageCodec<AwaitTurnRequest> = {
@@ -45,12 +47,13 @@ export const AwaitTurnRequest: MessageCodec<AwaitTurnRequest> = {
     if (message.id !== 0) writer.uint32(8).uint64(message.id);
     if (message.waitMs !== 0) writer.uint32(16).uint32(message.waitMs);
     if (message.read !== undefined) TxnRequest.encode(message.read, writer.uint32(26).fork()).join();
+    if (message.needsTurn !== undefined) writer.uint32(32).bool(message.needsTurn);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: AwaitTurnRequest = { id: 0, waitMs: 0, read: undefined };
+    const message: AwaitTurnRequest = { id: 0, waitMs: 0, read: undefined, needsTurn: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -62,6 +65,9 @@ export const AwaitTurnRequest: MessageCodec<AwaitTurnRequest> = {
           break;
         case 26:
           message.read = TxnRequest.decode(reader, reader.uint32());
+          break;
+        case 32:
+          message.needsTurn = reader.bool();
           break;
         default:
           reader.skip(tag);
@@ -75,6 +81,7 @@ export const AwaitTurnRequest: MessageCodec<AwaitTurnRequest> = {
       id: base.id ?? 0,
       waitMs: base.waitMs ?? 0,
       read: ifPresent(base.read, TxnRequest.create),
+      needsTurn: base.needsTurn ?? undefined,
     };
   },
   fromPartial: (base) => AwaitTurnRequest.create(base),
