@@ -165,6 +165,18 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     },
   },
   {
+    releases: ['0.2.0', '0.3.0', '0.4.0'],
+    file: 'test-cluster/typed-values.test.ts',
+    kind: 'wrong-result',
+    reason:
+      'A function that wrote its own key through the client was run until `attemptsMax`, and repeated that write each time.',
+    tests: {
+      'an update that cannot succeed ends, and the next one runs': [
+        { replace: '?.version, 3)', with: '?.version, 2)' },
+      ],
+    },
+  },
+  {
     releases: ['0.4.0'],
     file: 'client/src/namespaces/namespace.test.ts',
     kind: 'wrong-result',

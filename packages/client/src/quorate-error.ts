@@ -38,7 +38,8 @@ export const errorCodes = {
     hint: 'Put a value that fits the schema, or delete the key.',
   },
   conflict: {
-    meaning: 'Others changed the keys during every attempt of an update or a transaction. It had no effect.',
+    meaning:
+      'Others changed the keys during every attempt of an update or a transaction, or its function changed them through the client. Nothing was committed.',
     hint: 'Try again, raise attemptsMax, or spread the data over more keys. For a counter, use increment.',
   },
   'not-a-number': {

@@ -98,7 +98,7 @@ test('an update that cannot succeed ends, and the next one runs', async () => {
   const values = client.values<number>('');
   const disturbed = async (): Promise<number> => (await client.put('k', '1')).revision;
   await assert.rejects(values.update('k', disturbed, { attemptsMax: 3 }), { code: 'conflict', key: 'k' });
-  assert.equal((await client.get('k'))?.version, 3);
+  assert.equal((await client.get('k'))?.version, 2);
   const nested = values.update('k', () => values.update('k', () => 5, { timeoutMs: 100 }));
   const next = values.update('k', (count = 0) => count + 1);
   const cancelled = values.update('k', () => 9, { signal: AbortSignal.abort() });

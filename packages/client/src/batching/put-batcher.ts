@@ -2,6 +2,7 @@ import { grpcStatus, localStatus } from '@quorate/grpc/client';
 import { PutManyResponse, PutRequest, WireError } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller, HeldWrites } from '../calls/caller.ts';
+import { DirectWrites } from '../calls/direct-writes.ts';
 import type { Route } from '../endpoints/endpoint-set.ts';
 import { PreparedCall, type TimeLimit, timeLimitOf } from '../calls/prepared-call.ts';
 import { Delivery } from '../endpoints/race.ts';
@@ -45,6 +46,7 @@ export class PutBatcher implements HeldWrites {
     const limit = timeLimitOf(options, caller.settings);
     const { order } = caller.sender;
     const ticket = order.enter([request], 'light');
+    DirectWrites.of(caller)?.forEach((writes) => writes.noteRequest(putCall(request).method.path, request));
     // This is quicker than Promise.withResolvers.
     return new Promise((resolve) => {
       if (order.delays(ticket)) this.#wait(new WaitingPut(request, ticket, limit, resolve));

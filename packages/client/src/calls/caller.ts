@@ -1,10 +1,19 @@
-import { clusterService, type Compare, leaseService, type Member } from '@quorate/protocol/internal';
+import {
+  clusterService,
+  type Compare,
+  kvService,
+  leaseService,
+  type Member,
+  type TxnRequest,
+  type TxnResponse,
+} from '@quorate/protocol/internal';
 import { cancelled, QuorateError, rejected } from '../quorate-error.ts';
 import { CallLimiter } from './call-limiter.ts';
 import type { CallOptions } from './call-options.ts';
 import type { Settings } from '../client-options.ts';
 import { ClientSessions } from './client-sessions.ts';
 import type { MemberLister } from '../endpoints/discovery.ts';
+import { DirectWrites } from './direct-writes.ts';
 import { FullDatabase } from './full-database.ts';
 import { PreparedCall, type TimeLimit, timeLimitOf, type UnaryCall } from './prepared-call.ts';
 import type { UnaryMethod } from '../transport/ask-once.ts';
@@ -22,6 +31,7 @@ export type HeldWrites = { sendIndividually(): void };
 
 /** The most public methods that call each other, as `lock` calls `grantLease`, which calls `createLease`. */
 const nestedMethodsMax = 4;
+const txnPath = kvService.methods.txn.path;
 const revokePath = leaseService.methods.leaseRevoke.path;
 
 /** Takes a call from its beginning to its end: a slot, for a write an id in the client session, and the attempts. */
@@ -116,7 +126,16 @@ export class Caller implements MemberLister {
       const call = this.prepare(unary, options);
       const wait =
         call.path === revokePath ? this.#admitRevocation(call) : this.admit(call.ticket, call, call.signal);
-      return wait === null ? this.begin(call, toResult) : wait.then(() => this.begin(call, toResult));
+      const direct = unary.method.path === txnPath ? DirectWrites.of(this) : null;
+      const finish =
+        direct === null
+          ? toResult
+          : (response: Response): Result => {
+              for (const writes of direct)
+                writes.noteTransaction(unary.request as TxnRequest, response as TxnResponse);
+              return toResult(response);
+            };
+      return wait === null ? this.begin(call, finish) : wait.then(() => this.begin(call, finish));
     } catch (error) {
       return rejected(error);
     }
@@ -132,8 +151,9 @@ export class Caller implements MemberLister {
     if (signal?.aborted === true) throw cancelled(signal, 'none');
     const call = new PreparedCall(unary, limit, signal, this.settings.requestMaxBytes);
     const spans = unary.kind === 'read' ? null : writtenKeysOf(call.path, unary.request);
-    if (spans !== null)
-      call.ticket = this.sender.order.enter(spans, laneOf(call.path, unary.request, call.body.length));
+    if (spans === null) return call;
+    call.ticket = this.sender.order.enter(spans, laneOf(call.path, unary.request, call.body.length));
+    DirectWrites.of(this)?.forEach((writes) => writes.noteRequest(call.path, unary.request));
     return call;
   }
 

@@ -30,6 +30,13 @@ export class Reservation implements Disposable {
     ({ ticket: this.#ticket, isLast: this.#mayBeLast } = sender.order.reserve(spans));
   }
 
+  /** Whether a later write is waiting for it, and so using up its own time limit. */
+  get isAwaited(): boolean {
+    for (let link = this.#ticket?.links ?? null; link !== null; link = link.later)
+      if ((link.later?.ticket.wait ?? null) !== null || (link.ticket.barred?.size ?? 0) > 0) return true;
+    return false;
+  }
+
   /** Resolves when all earlier writes to its keys have ended. Rejects like a call that waits. */
   async reached(options: CallOptions = {}): Promise<void> {
     const { order, settings } = this.#sender;

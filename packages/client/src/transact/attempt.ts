@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { decodeText, toBytes } from '../bytes.ts';
+import type { Clock } from '../clock.ts';
 import { fromWireRange, type KeyRange, nextKey, toWireRange, type WireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { type IncrementOptions, operation, toIncrementRequest } from '../keys/operation.ts';
@@ -19,13 +20,14 @@ export type TxRangeOptions = Pick<RangeOptions, 'limit' | 'keysOnly' | 'order' |
 export class Attempt {
   readonly snapshot: SnapshotReader;
   readonly reads = new ReadSet();
-  readonly #writes = new WriteSet();
+  readonly #writes: WriteSet;
   #pendingReads = 0;
   #hasEnded = false;
   /** Whether a part of the function has gone on after its end. To commit would leave out the writes of that part. */
   #isUnfinished = false;
 
-  constructor(snapshot: SnapshotReader) {
+  constructor(snapshot: SnapshotReader, clock: Clock) {
+    this.#writes = new WriteSet(clock);
     this.snapshot = snapshot;
   }
 

@@ -1,4 +1,10 @@
-import { operationsService, type TxnRequest } from '@quorate/protocol/internal';
+import {
+  holdMaxMs,
+  holdMinMs,
+  holdMsFor,
+  operationsService,
+  type TxnRequest,
+} from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { timeLimitOf } from '../calls/prepared-call.ts';
@@ -6,19 +12,17 @@ import { inBackground } from '../diagnostics/call-context.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { transactionOperationsMax } from '../keys/many.ts';
 import { operation, toTxnRequest } from '../keys/operation.ts';
-import { sendTransaction, toTransactionResult } from '../keys/transaction.ts';
+import { sendTransaction, toTransactionResult, type TransactionResult } from '../keys/transaction.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { toKeyText } from './key-text.ts';
 import type { KnownState } from './snapshot-reader.ts';
 
-/** The time of a turn for its requests. Twice the time of the failed attempt is added for the function. */
-const holdMinMs = 250;
 /** The first can fail by a commit that was on its way before the members knew of the turn. */
 const attemptsPerTurn = 2;
-/** The share of `timeoutMs` for which a transaction waits. A read leaves half of its time for another endpoint. */
+/** The share of `timeoutMs` for which one request waits. A read leaves half of its time for another endpoint. */
 const waitShare = 0.4;
-/** A proxy lacks the method, the member has no room for the call, or the entries are too large for one answer. */
-const refusalsOfWait: readonly QuorateError['code'][] = ['unimplemented', 'overloaded', 'response-too-large'];
+/** After so long in the queue, a transaction tries without its turn. */
+const waitMaxMs = 300_000;
 
 /** The place of one transaction in the cluster's queue, which a failed commit gives it (decision 0033). */
 export class ClusterTurn implements Disposable {
@@ -45,18 +49,26 @@ export class ClusterTurn implements Disposable {
     send: (turn: TxnRequest['turn']) => Promise<boolean>,
   ): Promise<boolean> {
     const { settings, sender } = this.#caller;
+    // A turn that ends before the run does would hold the others up for nothing.
+    const stays = wantsTurn && this.#failures < attemptsPerTurn && holdMinMs + attemptMs <= holdMaxMs;
     // Both need cluster version 5.
-    if (!sender.order.isChecked || (!this.isQueued && !wantsTurn)) return send(undefined);
+    if (!sender.order.isChecked || (!this.isQueued && !stays)) return send(undefined);
     this.#id ||= 1 + Math.floor(settings.random() * 2 ** 52);
-    const stays = wantsTurn && this.#failures < attemptsPerTurn;
-    const holdMs = stays ? Math.ceil(Math.min(holdMinMs + 2 * attemptMs, 2 ** 31)) : 0;
+    const holdMs = stays ? holdMsFor(attemptMs) : 0;
     const succeeded = await send({ id: this.#id, holdMs, yields: false });
     this.#failures = stays && !succeeded ? this.#failures + 1 : 0;
     return succeeded;
   }
 
-  /** Waits for the turn, and reads these keys. Resolves to null if the server does not do that. */
-  async reach(keys: readonly Uint8Array[], call: CallOptions): Promise<KnownState | null> {
+  /**
+   * Waits for the turn, and reads these keys. Resolves to null if the server does not do that. `keepsWaiting` is asked whenever the
+   * cluster has answered that others are still ahead.
+   */
+  async reach(
+    keys: readonly Uint8Array[],
+    call: CallOptions,
+    keepsWaiting: () => boolean,
+  ): Promise<KnownState | null> {
     const { settings, sender } = this.#caller;
     const wanted = keys.slice(0, transactionOperationsMax);
     const { request: read } = toTxnRequest({ success: wanted.map((key) => operation.get(key)) });
@@ -64,11 +76,16 @@ export class ClusterTurn implements Disposable {
       id: this.#id,
       waitMs: Math.floor(timeLimitOf(call, settings).timeoutMs * waitShare),
       read,
+      needsTurn: true,
     };
+    const endMs = settings.clock.nowMs() + waitMaxMs;
+    const ask = async (): Promise<TransactionResult> =>
+      toTransactionResult(await this.#caller.read(operationsService.methods.awaitTurn, request, call));
     try {
-      const { revision, results } = toTransactionResult(
-        await this.#caller.read(operationsService.methods.awaitTurn, request, call),
-      );
+      let answer = await ask();
+      for (; !answer.succeeded; answer = await ask())
+        if (!keepsWaiting() || settings.clock.nowMs() >= endMs) return null;
+      const { revision, results } = answer;
       const entries = new Map<string, KeyValue | null>();
       for (const [index, result] of results.entries()) {
         if (result.kind === 'range')
@@ -76,7 +93,9 @@ export class ClusterTurn implements Disposable {
       }
       return { revision, history: sender.cluster.current, entries };
     } catch (error) {
-      if (error instanceof QuorateError && refusalsOfWait.includes(error.code)) return null;
+      // A proxy may lack the method, and the entries may be too large for one answer. If the cause concerns the transaction too,
+      // its own requests meet it. Only an outage is passed on, which would take them another `timeoutMs`.
+      if (error instanceof QuorateError && (!error.isOutage || error.code === 'overloaded')) return null;
       throw error;
     }
   }

@@ -5,20 +5,26 @@ import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { toKeyText } from './key-text.ts';
 
-/** The entries for one name, in order; how many of them are no updates; and how many the cluster has finished. */
-type Queue = { readonly entries: Set<QueueEntry>; transactions: number; finished: number };
+/** The entries for one name, in order; how many of them are no updates; and how often the cluster has served the first. */
+type Queue = { readonly entries: Set<QueueEntry>; transactions: number; moves: number };
 
 /** A transaction in the queues of its names. */
 export type QueueEntry = {
-  readonly names: readonly string[];
+  /** Empty when it has left. */
+  names: readonly string[];
   readonly isUpdate: boolean;
-  /** Whether an entry before it is no update. */
+  /** Whether an earlier entry for its keys is no update. */
   followsTransaction: boolean;
   /** The number of queues in which it is not the first. */
   behind: number;
   /** Aborted when it has become the first in all. */
   first: AbortController | null;
+  /** While its function runs: since when, and its `timeoutMs`. */
+  running: { readonly sinceMs: number; readonly limitMs: number } | null;
 };
+
+/** Added to the names of slow transactions, so that quick ones do not wait behind them. No name of a key has this character. */
+export const slowSuffix = '\u{101}';
 
 export function queueNameOf(caller: Caller, key: Uint8Array): string {
   return toKeyText(caller.wholeKey(key));
@@ -50,11 +56,12 @@ export class LocalQueues {
       followsTransaction: false,
       behind: 0,
       first: null,
+      running: null,
     };
     for (const name of entry.names) {
-      const queue = this.#queues.get(name) ?? { entries: new Set(), transactions: 0, finished: 0 };
+      const queue = this.#queues.get(name) ?? { entries: new Set(), transactions: 0, moves: 0 };
       if (queue.entries.size > 0) entry.behind += 1;
-      if (queue.transactions > 0) entry.followsTransaction = true;
+      if (queue.transactions > 0 || this.#queues.has(name + slowSuffix)) entry.followsTransaction = true;
       if (!isUpdate) queue.transactions += 1;
       queue.entries.add(entry);
       this.#queues.set(name, queue);
@@ -68,10 +75,44 @@ export class LocalQueues {
       const [first] = queue.entries;
       queue.entries.delete(entry);
       if (!entry.isUpdate) queue.transactions -= 1;
-      if (isFinished) queue.finished += 1;
+      if (isFinished) queue.moves += 1;
       const [next] = queue.entries;
       if (next === undefined) this.#queues.delete(name);
       else if (first === entry && (next.behind -= 1) === 0) next.first?.abort();
+    }
+    entry.names = [];
+  }
+
+  /** The cluster has answered an entry that waits for its turn there, so those behind it have no reason to give up. */
+  noteAnswer({ names }: QueueEntry): void {
+    for (const name of names) (this.#queues.get(name) as Queue).moves += 1;
+  }
+
+  /** Runs the program's function. It may hang, so the entry leaves when it is cancelled, or when it outlasts its time limit. */
+  async during<Result>(
+    { settings }: Caller,
+    entry: QueueEntry,
+    { timeoutMs, signal }: CallOptions,
+    run: () => Promise<Result>,
+  ): Promise<Result> {
+    using link = signal ? new LinkedSignal(signal) : null;
+    link?.signal.addEventListener('abort', () => this.leave(entry, false));
+    entry.running = { sinceMs: settings.clock.nowMs(), limitMs: timeoutMs ?? settings.timeoutMs };
+    try {
+      return await run();
+    } finally {
+      entry.running = null;
+    }
+  }
+
+  /** Removes the first entries of these queues whose function has run for longer than both their own limit and the waiter's. */
+  #removeHung({ names }: QueueEntry, limitMs: number, nowMs: number): void {
+    for (const name of names) {
+      for (const first of (this.#queues.get(name) as Queue).entries) {
+        const { running } = first;
+        if (running === null || nowMs - running.sinceMs < Math.max(limitMs, running.limitMs)) break;
+        this.leave(first, true);
+      }
     }
   }
 
@@ -88,6 +129,8 @@ export class LocalQueues {
     if (entry.behind === 0) return true;
     const { settings, sender } = caller;
     const limitMs = integer('timeoutMs', timeoutMs ?? settings.timeoutMs, 1);
+    this.#removeHung(entry, limitMs, settings.clock.nowMs());
+    if (entry.behind === 0) return true;
     if (this.#waiting >= settings.queuedCallsMax) {
       const message = `${this.#waiting} updates are waiting already`;
       throw new QuorateError('client-overloaded', message, key === undefined ? {} : { key });
@@ -95,15 +138,17 @@ export class LocalQueues {
     const first = (entry.first = new AbortController());
     // One signal with the listeners of many updates would warn of a leak.
     using own = new LinkedSignal(signal);
-    const finished = (): number =>
-      entry.names.reduce((sum, name) => sum + (this.#queues.get(name) as Queue).finished, 0);
+    const moves = (): number =>
+      entry.names.reduce((sum, name) => sum + (this.#queues.get(name) as Queue).moves, 0);
     this.#waiting += 1;
     try {
-      for (let before = finished(); ; before = finished()) {
+      for (let before = moves(); ; before = moves()) {
         if (!caller.isClosed) await sender.pauses.wait(limitMs, first.signal, own.signal);
         if (first.signal.aborted) return true;
         sender.pauses.throwIfEnded(signal, { outcome: 'none' });
-        if (finished() === before) return false;
+        if (moves() !== before) continue;
+        this.#removeHung(entry, limitMs, settings.clock.nowMs());
+        return false;
       }
     } finally {
       this.#waiting -= 1;

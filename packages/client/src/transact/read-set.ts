@@ -1,3 +1,5 @@
+import type { Caller } from '../calls/caller.ts';
+import type { DirectWrites } from '../calls/direct-writes.ts';
 import { compare, type Comparison, exists, missing } from '../keys/compare.ts';
 import { fromWireRange, type WireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -53,6 +55,24 @@ export class ReadSet {
   /** The ranges that have one of these keys, given as by `toKeyText`. */
   rangesWith(keys: readonly string[]): readonly WireRange[] {
     return this.#ranges.map(({ whole }) => whole).filter((range) => keys.some(isIn(range)));
+  }
+
+  /** The keys, and the starts of the ranges, that these writes have changed. */
+  changedBy({ puts, deletions }: DirectWrites, caller: Caller): Uint8Array[] {
+    if (puts.length + deletions.length === 0) return [];
+    const textOf = (key: Uint8Array): string => toKeyText(caller.wholeKey(key));
+    const [put, deleted] = [new Set(puts.map(({ key }) => toKeyText(key))), deletions.map(isIn)];
+    const isDeleted = (key: Uint8Array): boolean => deleted.some((has) => has(textOf(key)));
+    const keys = [...this.#keys.values()].filter(
+      ({ key, modRevision }) => put.has(textOf(key)) || (modRevision > 0 && isDeleted(key)),
+    );
+    const ranges = this.#ranges.filter(
+      (read) =>
+        read.seen !== null &&
+        (put.values().some(isIn({ ...read.seen, ...caller.wholeRange(read.seen) })) ||
+          read.keys.some(isDeleted)),
+    );
+    return [...keys.map(({ key }) => key), ...ranges.map(({ whole }) => whole.key)];
   }
 
   /**

@@ -22,6 +22,9 @@ export class SnapshotReader {
   state: KnownState | null;
   /** True once the revision cannot be read any more, because of a compaction or a restore. */
   isLost = false;
+  /** For how long reads have been under way. It is right only while none is. */
+  waitedMs = 0;
+  #pendingReads = 0;
   readonly #caller: Caller;
   readonly #call: CallOptions;
 
@@ -31,12 +34,27 @@ export class SnapshotReader {
     this.state = state;
   }
 
+  /** Whether a write that begins now may come after the snapshot. */
+  get hasBegun(): boolean {
+    return this.state !== null || this.#pendingReads > 0;
+  }
+
   async get(key: Uint8Array): Promise<KeyValue | null> {
     const known = this.state?.entries.get(toKeyText(key));
     return known === undefined ? ((await this.page({ key }, {})).items[0] ?? null) : known;
   }
 
   async page(range: KeyRange, options: PageOptions): Promise<RangePage> {
+    const { clock } = this.#caller.settings;
+    if (this.#pendingReads++ === 0) this.waitedMs -= clock.nowMs();
+    try {
+      return await this.#readPage(range, options);
+    } finally {
+      if (--this.#pendingReads === 0) this.waitedMs += clock.nowMs();
+    }
+  }
+
+  async #readPage(range: KeyRange, options: PageOptions): Promise<RangePage> {
     const { cluster } = this.#caller.sender;
     if (this.state === null) {
       // Reads that begin together travel together, and nearly always get the same revision.

@@ -1,21 +1,22 @@
 import type { TxnRequest } from '@quorate/protocol/internal';
 import { backoffDelayMs } from '../backoff.ts';
-import { toBytes } from '../bytes.ts';
+import { decodeText, toBytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import { DirectWrites } from '../calls/direct-writes.ts';
 import type { Reservation } from '../calls/reservation.ts';
 import { integer } from '../client-options.ts';
 import type { Comparison } from '../keys/compare.ts';
-import { fromWireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
-import { operation, toTxnRequest } from '../keys/operation.ts';
+import { toTxnRequest } from '../keys/operation.ts';
 import { sendTransaction } from '../keys/transaction.ts';
 import { isGiven } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { Attempt } from './attempt.ts';
 import { ClusterTurn } from './cluster-turn.ts';
+import { conflictOf, holds, ownConflict, updateConflict } from './conflicts.ts';
 import { toKeyText } from './key-text.ts';
-import { LocalQueues, type QueueEntry, queueNameOf } from './local-queues.ts';
+import { LocalQueues, type QueueEntry, queueNameOf, slowSuffix } from './local-queues.ts';
 import { type KnownState, SnapshotReader } from './snapshot-reader.ts';
 import type { Write } from './write-set.ts';
 
@@ -31,11 +32,14 @@ export type TransactOptions = CallOptions & {
 export type Update = {
   readonly key: string;
   readonly reservation: Reservation;
+  readonly entry: QueueEntry;
   readonly read: () => Promise<KeyValue | null>;
 };
 
 /** The pauses after a conflict. They are shorter than those after an outage, because the cluster is well. */
 const conflictBackoff = { baseMs: 4, maxMs: 200 };
+/** A function that takes longer, without its reads, competes with the client's quicker ones in the cluster's queue. */
+const slowFunctionMs = 50;
 
 /**
  * Runs a function until its writes are committed on the state that it has read. The function runs again only when its writes
@@ -47,7 +51,9 @@ export class TransactionRun {
   readonly #guards: readonly Comparison[];
   readonly #attemptsMax: number;
   readonly #update: Update | null;
-  #entry: QueueEntry | null = null;
+  #entry: QueueEntry | null;
+  /** What the previous run has both read and changed through the client. */
+  #selfChanged: readonly string[] = [];
 
   /** Throws `invalid-argument`. */
   constructor(caller: Caller, options: TransactOptions, update: Update | null = null) {
@@ -62,6 +68,7 @@ export class TransactionRun {
     this.#guards = isGiven(held) ? [caller.pin(held)] : [];
     this.#attemptsMax = attemptsMaxOf(options);
     this.#update = update;
+    this.#entry = update?.entry ?? null;
   }
 
   async run<Result>(work: (attempt: Attempt) => Result | Promise<Result>): Promise<Result> {
@@ -71,7 +78,8 @@ export class TransactionRun {
       isFinished = true;
       return result;
     } finally {
-      if (this.#entry !== null) LocalQueues.of(this.#caller).leave(this.#entry, isFinished);
+      if (this.#entry !== null && this.#update === null)
+        LocalQueues.of(this.#caller).leave(this.#entry, isFinished);
     }
   }
 
@@ -79,35 +87,65 @@ export class TransactionRun {
     const { sender, settings } = this.#caller;
     using turn = new ClusterTurn(this.#caller);
     let state: KnownState | null = null;
-    for (let number = 1; number <= this.#attemptsMax; number += 1) {
+    for (let number = 1; ; number += 1) {
       sender.pauses.throwIfEnded(this.#call.signal, { outcome: 'none' });
       const isLast = number === this.#attemptsMax;
       const startMs = settings.clock.nowMs();
       if (this.#update !== null) state ??= await this.#stateFor(this.#update);
-      const attempt: Attempt = new Attempt(new SnapshotReader(this.#caller, this.#call, state));
+      const attempt: Attempt = new Attempt(
+        new SnapshotReader(this.#caller, this.#call, state),
+        settings.clock,
+      );
       state = null;
-      const made = await attempt.run(work);
+      const direct = new DirectWrites(this.#caller.root, attempt.snapshot);
+      const made = await this.#inQueue(() => direct.during(() => attempt.run(work)));
+      if (made === null && isLast) throw await this.#conflict(attempt);
       if (made === null) continue;
       const { result, writes } = made;
       // A transaction that only reads takes place at its snapshot, so it cannot conflict.
       if (writes.length === 0) return await this.#checkGuards().then(() => result);
-      const hasRead = attempt.snapshot.state !== null;
-      if (hasRead && !isLast && (await this.#waitsForOwn(attempt, writes))) continue;
-      const wantsTurn = hasRead && !isLast && (this.#entry?.behind ?? 0) === 0;
+      // No queue helps a function that has changed its own reads, and its next run would wait for itself there.
+      const mayQueue =
+        attempt.snapshot.state !== null &&
+        !isLast &&
+        attempt.reads.changedBy(direct, this.#caller).length === 0;
       const attemptMs = settings.clock.nowMs() - startMs;
+      if (mayQueue && (await this.#waitsForOwn(attempt, writes, attemptMs))) continue;
+      const wantsTurn = mayQueue && (this.#update !== null || this.#entry?.behind === 0);
       if (await turn.commit(wantsTurn, attemptMs, (asked) => this.#commit(attempt, writes, asked)))
         return result;
+      this.#checkOwnWrites(attempt.reads.changedBy(direct, this.#caller).map(decodeText), number);
       await this.#checkGuards();
-      if (turn.isQueued) state = await turn.reach(attempt.reads.keys, this.#call);
-      if (state === null && !isLast)
+      if (isLast) throw await this.#conflict(attempt);
+      if (turn.isQueued) state = await turn.reach(attempt.reads.keys, this.#call, () => this.#keepsWaiting());
+      if (state === null)
         await sender.pauses.wait(backoffDelayMs(number, conflictBackoff, settings.random), this.#call.signal);
     }
-    const key = this.#update?.key;
-    const message =
-      key === undefined
-        ? `others changed what the transaction had read during every attempt (${this.#attemptsMax})`
-        : `others changed ${JSON.stringify(key)} during every attempt to update it (${this.#attemptsMax})`;
-    throw new QuorateError('conflict', message, key === undefined ? {} : { key });
+  }
+
+  #inQueue<Result>(run: () => Promise<Result>): Promise<Result> {
+    return this.#entry === null
+      ? run()
+      : LocalQueues.of(this.#caller).during(this.#caller, this.#entry, this.#call, run);
+  }
+
+  /** A plain write behind an update would time out. It takes no turn, so it spoils the present one in any case. */
+  #keepsWaiting(): boolean {
+    if (this.#entry !== null) LocalQueues.of(this.#caller).noteAnswer(this.#entry);
+    return this.#update?.reservation.isAwaited !== true;
+  }
+
+  /** One such write is allowed, because a function may create a key that it has found missing. */
+  #checkOwnWrites(selfChanged: readonly string[], runs: number): void {
+    const key = selfChanged.find((each) => runs === this.#attemptsMax || this.#selfChanged.includes(each));
+    if (key !== undefined) throw ownConflict(key, this.#update !== null, runs);
+    this.#selfChanged = selfChanged;
+  }
+
+  async #conflict(last: Attempt): Promise<QuorateError> {
+    return this.#update === null
+      ? conflictOf(this.#caller, last, this.#call, this.#attemptsMax)
+      : updateConflict(this.#update.key, this.#attemptsMax);
   }
 
   /** An update reads nothing else, so it needs no revision. */
@@ -117,9 +155,15 @@ export class TransactionRun {
   }
 
   /** Enters the client's own queues before the first commit. True if it had to wait, so that what it has read is outdated. */
-  async #waitsForOwn({ reads }: Attempt, writes: readonly Write[]): Promise<boolean> {
-    if (this.#entry !== null || this.#update !== null) return false;
-    const nameOf = ({ key }: { readonly key: Uint8Array }): string => queueNameOf(this.#caller, key);
+  async #waitsForOwn(
+    { reads, snapshot }: Attempt,
+    writes: readonly Write[],
+    attemptMs: number,
+  ): Promise<boolean> {
+    if (this.#entry !== null) return false;
+    const isSlow = attemptMs - snapshot.waitedMs > slowFunctionMs && this.#caller.sender.order.isChecked;
+    const nameOf = ({ key }: { readonly key: Uint8Array }): string =>
+      queueNameOf(this.#caller, key) + (isSlow ? slowSuffix : '');
     const ranges = reads.rangesWith(writes.map(({ key }) => toKeyText(key)));
     const queues = LocalQueues.of(this.#caller);
     // No name of a key has this character.
@@ -168,10 +212,8 @@ export class TransactionRun {
   async #checkGuards(): Promise<void> {
     const [held] = this.#guards;
     if (held === undefined) return;
-    // It has a whole key. A transaction without a read would be answered from a member's own state.
-    const read = operation.range(fromWireRange(held.wire), { countOnly: true });
-    const { request } = toTxnRequest({ conditions: [held], success: [read] });
-    if ((await sendTransaction(this.#caller.root, { request, kind: 'read' }, this.#call)).succeeded) return;
+    // It has a whole key.
+    if (await holds(this.#caller.root, held, this.#call)) return;
     throw new QuorateError(
       'not-owner',
       'the transaction had no effect, because its lock or leadership is lost',

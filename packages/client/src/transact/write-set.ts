@@ -1,8 +1,10 @@
 import { Buffer } from 'node:buffer';
+import type { Clock } from '../clock.ts';
 import type { WireRange } from '../keys/key-range.ts';
 import { KeyValue } from '../keys/key-value.ts';
 import type { Operation } from '../keys/operation.ts';
 import { isIn, toKeyText } from './key-text.ts';
+import { turnsOutUnhandled } from './unhandled-errors.ts';
 
 /** What an attempt will do to a key. `value` is null for a deletion. */
 export type Write = {
@@ -48,7 +50,16 @@ export class WriteSet {
   /** The latest of each key. They never reject. */
   readonly #writes = new Map<string, Promise<Write | undefined>>();
   readonly #pending = new Set<Use>();
-  readonly #failures: { readonly use: Use; readonly error: unknown }[] = [];
+  readonly #failures: {
+    readonly use: Use;
+    readonly error: unknown;
+    readonly isUnhandled: Promise<boolean>;
+  }[] = [];
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   /** Whether the program is waiting for the result of a write. */
   get isAwaited(): boolean {
@@ -95,7 +106,7 @@ export class WriteSet {
       },
       (error: unknown) => {
         this.#pending.delete(use);
-        this.#failures.push({ use, error });
+        this.#failures.push({ use, error, isUnhandled: turnsOutUnhandled(error, this.#clock) });
         return before;
       },
     );
@@ -106,8 +117,8 @@ export class WriteSet {
   /** Waits for all writes. Rejects with the first failure that the program has not caught. */
   async finish(): Promise<readonly Write[]> {
     const writes = await Promise.all(this.#writes.values());
-    const ignored = this.#failures.find(({ use }) => !use.isCaught);
-    if (ignored !== undefined) throw ignored.error;
+    for (const { use, error, isUnhandled } of this.#failures)
+      if (!use.isCaught || (await isUnhandled)) throw error;
     return writes.filter((write) => write !== undefined);
   }
 }

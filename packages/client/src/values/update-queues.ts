@@ -4,7 +4,7 @@ import type { Caller } from '../calls/caller.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { defer } from '../clock.ts';
 import { QuorateError } from '../quorate-error.ts';
-import { LocalQueues, queueNameOf } from '../transact/local-queues.ts';
+import { LocalQueues, type QueueEntry, queueNameOf } from '../transact/local-queues.ts';
 
 /** The updates of one key that have not ended. */
 type Updates = {
@@ -30,7 +30,7 @@ export class UpdateQueues {
   async run<Result>(
     key: string,
     options: CallOptions,
-    update: (reservation: Reservation) => Promise<Result>,
+    update: (reservation: Reservation, entry: QueueEntry) => Promise<Result>,
   ): Promise<Result> {
     const name = queueNameOf(this.#caller, toBytes(key));
     const updates = this.#updates.get(name) ?? { reservations: new Set<Reservation>(), isStalled: false };
@@ -47,7 +47,7 @@ export class UpdateQueues {
       // A transaction may be waiting for other keys, so its delay says nothing about the cluster.
       if (!isReached && !entry.followsTransaction) throw this.#late(key, options);
       await reservation.reached(options);
-      const result = await update(reservation);
+      const result = await update(reservation, entry);
       isFinished = true;
       return result;
     } finally {

@@ -171,8 +171,8 @@ export class Values<Input = unknown, Output = Input> {
    * undefined if the key does not exist. If it throws, nothing is written, and the update rejects with that error.
    *
    * If somebody else changes the key meanwhile, `change` runs again, so it should have no other effects. The updates of one
-   * client on one key run in the order of their calls. `timeoutMs` applies to each request, and to the wait in that queue
-   * while no update before this one succeeds. Rejects with `conflict` after `attemptsMax`.
+   * client on one key run in the order of their calls, but pass one whose `change` outlasts its `timeoutMs` or its `signal`.
+   * `timeoutMs` applies to each request, and to the wait in that queue while it does not move. Rejects with `conflict` after `attemptsMax`.
    *
    * Later writes of the client to the key wait for the update, unless `change` waits for I/O or a timer.
    */
@@ -204,8 +204,12 @@ export class Values<Input = unknown, Output = Input> {
       attempt.put(bytes, toBytes(text), { keepLease: entry !== null });
       return value;
     };
-    return this.#queues.run(whole, call, (reservation) =>
-      new TransactionRun(this.#caller, { ...call, attemptsMax }, { key: whole, reservation, read }).run(once),
+    return this.#queues.run(whole, call, (reservation, entry) =>
+      new TransactionRun(
+        this.#caller,
+        { ...call, attemptsMax },
+        { key: whole, reservation, entry, read },
+      ).run(once),
     );
   }
 

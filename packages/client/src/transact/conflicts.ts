@@ -1,0 +1,50 @@
+import { decodeText } from '../bytes.ts';
+import type { CallOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
+import type { Comparison } from '../keys/compare.ts';
+import { fromWireRange } from '../keys/key-range.ts';
+import { operation, toTxnRequest } from '../keys/operation.ts';
+import { sendTransaction } from '../keys/transaction.ts';
+import { QuorateError } from '../quorate-error.ts';
+import type { Attempt } from './attempt.ts';
+
+/** Whether a comparison is true now. */
+export async function holds(caller: Caller, comparison: Comparison, call: CallOptions): Promise<boolean> {
+  // A transaction without a read would be answered from a member's own state.
+  const read = operation.range(fromWireRange(comparison.wire), { countOnly: true });
+  const { request } = toTxnRequest({ conditions: [comparison], success: [read] });
+  return (await sendTransaction(caller, { request, kind: 'read' }, call)).succeeded;
+}
+
+/** The error after the last attempt. A failed commit does not say which comparison was false, so this asks for each. */
+export async function conflictOf(
+  caller: Caller,
+  { reads, snapshot }: Attempt,
+  call: CallOptions,
+  attempts: number,
+): Promise<QuorateError> {
+  const all = reads.comparisons(snapshot.state?.revision ?? 0, caller.sender.order.isChecked) ?? [];
+  const answers =
+    all.length === 1 ? [] : await Promise.allSettled(all.map((each) => holds(caller, each, call)));
+  const changed =
+    all[answers.findIndex((answer) => answer.status === 'fulfilled' && !answer.value)] ?? all[0];
+  const message = `others changed what the transaction had read during every attempt (${attempts})`;
+  if (changed === undefined) return new QuorateError('conflict', message);
+  const key = decodeText(changed.wire.key);
+  const what = changed.wire.rangeEnd.length === 0 ? 'the key' : 'the range from';
+  return new QuorateError('conflict', `${message}, such as ${what} ${JSON.stringify(key)}`, { key });
+}
+
+export function updateConflict(key: string, attempts: number): QuorateError {
+  const message = `others changed ${JSON.stringify(key)} during every attempt to update it (${attempts})`;
+  return new QuorateError('conflict', message, { key });
+}
+
+/** Its outcome is not `none`, because a program that tried again would repeat the function's own writes. */
+export function ownConflict(key: string, isUpdate: boolean, runs: number): QuorateError {
+  const message = `the function of ${isUpdate ? 'update' : 'transact'} read ${JSON.stringify(key)} and changed it through the client, so it conflicts with itself. Nothing was committed, but it ran ${runs === 1 ? 'once' : `${runs} times`}, and its writes through the client stay`;
+  const hint = isUpdate
+    ? 'Return the new value instead of writing it. To change several keys, use transact.'
+    : 'Write with tx.put, tx.delete or view.in(tx). Pass tx to helpers, instead of letting them call the client, transact or update.';
+  return new QuorateError('conflict', message, { key, hint, outcome: 'unknown' });
+}
