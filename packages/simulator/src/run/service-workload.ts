@@ -7,6 +7,7 @@ import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import { ServiceInstance, serviceTtlSeconds } from '../workload/service-instance.ts';
 import { servicePrefix, type TransactionCall } from '../workload/transaction-record.ts';
 import { Transactor } from '../workload/transactor.ts';
+import { Contention } from './contention.ts';
 import type { LogReplay } from './log-replay.ts';
 import type { Workload } from './workload.ts';
 
@@ -14,9 +15,6 @@ import type { Workload } from './workload.ts';
 const registeredMaxMs = 2_000;
 /** How soon somebody must lead: the leases of dead candidates end first, and a new leader of the cluster renews them all. */
 const ledMaxMs = serviceTtlSeconds * 1000 + 6_000;
-/** The slow transaction lasts as long as several quick ones. */
-const slowMs = 100;
-const quickPauseMs = 20;
 /** The time limit of a client that nobody has configured. */
 const client = { timeoutMs: 5_000 };
 
@@ -27,18 +25,19 @@ export class ServiceWorkload implements Workload {
   readonly #instances = new Map<string, ServiceInstance>();
   readonly #transactors: Programs;
   readonly #services: Programs;
-  #phase: 'faults' | 'recovery' | 'contention' | 'done' = 'faults';
+  #phase: 'faults' | 'recovery' | 'contention' = 'faults';
   #stoppedUs = 0;
   /** When a member last refused a service for overload. A plan may give members room for only two writes. */
   #overloadedUs = 0;
   /** The keys that have been in place since the members serve again. */
   readonly #registered = new Set<string>();
-  #starvation: Violation | null = null;
+  readonly #contention: Contention;
 
   constructor(parts: RunParts) {
     this.#parts = parts;
     this.#transactors = new Programs(parts);
     this.#services = new Programs(parts);
+    this.#contention = new Contention(parts, this.#calls);
   }
 
   /** The number of transactions that have resolved. */
@@ -72,11 +71,12 @@ export class ServiceWorkload implements Workload {
   }
 
   settle(servingMs: number): boolean | Violation {
-    if (this.#phase !== 'recovery') return this.#starvation ?? this.#phase === 'done';
+    if (this.#phase !== 'recovery') return this.#contention.violation ?? this.#contention.isDone;
     const recovered = this.#haveRecovered(servingMs);
     if (recovered !== true) return recovered;
     this.#services.stop();
-    this.#contend();
+    this.#phase = 'contention';
+    this.#contention.start();
     return false;
   }
 
@@ -114,33 +114,5 @@ export class ServiceWorkload implements Workload {
     if (!isRegistered || this.#registered.has(key) || store?.isInstalling !== false) return false;
     const [entry] = store.range(rangeRequest({ key: toBytes(servicePrefix + key) }), thisMember).kvs;
     return entry !== undefined && toText(entry.value) === value;
-  }
-
-  /** There are no faults any more, and the cluster has the newest version. So a slow transaction must get its turn. */
-  #contend(): void {
-    this.#phase = 'contention';
-    const contenders = new Programs(this.#parts);
-    const options = { client, hosts: this.#parts.cluster.usable.map(({ identity }) => identity.host) };
-    let quickCommits = 0;
-    for (const name of ['quick0', 'quick1']) {
-      contenders.start(name, options, async (program) => {
-        const transactor = new Transactor(program, this.#calls);
-        for (;;) {
-          if ((await transactor.contend(0)) === null) quickCommits += 1;
-          await program.process.sleep(quickPauseMs);
-        }
-      });
-    }
-    contenders.start('slow', options, async (program) => {
-      const isContended = (): boolean => quickCommits >= 2;
-      for (let wait = 0; wait < 100 && !isContended(); wait += 1) await program.process.sleep(quickPauseMs);
-      const error = await new Transactor(program, this.#calls).contend(slowMs);
-      if (error !== null) {
-        const explanation = `a slow transaction failed beside ${quickCommits} quick ones: ${error.message}`;
-        this.#starvation = { property: 'starvation', explanation };
-      }
-      this.#phase = 'done';
-      contenders.stop();
-    });
   }
 }

@@ -17,6 +17,7 @@ type Work = (reader: Reader, tx: Tx) => Promise<void>;
 /** The most transactions of a run under faults, so that its history can be checked quickly. */
 const callsMax = 150;
 const hotKey = 'hot';
+const count: Work = async (reader, tx) => tx.put(hotKey, String(Number(await reader.get(hotKey)) + 1));
 /** The errors that a fault explains, besides outages. */
 const excused: ReadonlySet<string> = new Set([
   'unknown-outcome',
@@ -77,8 +78,23 @@ export class Transactor {
 
   /** Changes the key that all callers of this method contend for. Resolves to the error, or to null. */
   async contend(thinkMs: number): Promise<QuorateError | null> {
-    const work: Work = async (reader, tx) => tx.put(hotKey, String(Number(await reader.get(hotKey)) + 1));
-    return this.#transact('contention', work, { thinkMs });
+    return this.#transact('contention', count, { thinkMs });
+  }
+
+  /** Contends until a function runs a second time. That run hangs, and the program cancels it, as after a request to a dead service. */
+  async hang(thinkMs: number): Promise<void> {
+    const cancel = new AbortController();
+    const hung = Promise.withResolvers<null>();
+    for (let call = 0; call < 5 && !cancel.signal.aborted; call += 1) {
+      let runs = 0;
+      const work: Work = async (reader, tx) => {
+        await count(reader, tx);
+        if ((runs += 1) === 1) return;
+        cancel.abort();
+        await new Promise(() => hung.resolve(null));
+      };
+      await Promise.race([hung.promise, this.#transact('hanging', work, { thinkMs, signal: cancel.signal })]);
+    }
   }
 
   async #transfer(reader: Reader, tx: Tx): Promise<void> {
@@ -116,10 +132,15 @@ export class Transactor {
   async #transact(
     kind: string,
     work: Work,
-    options: { readonly thinkMs: number; readonly isReadOnly?: boolean; readonly term?: LeaderTerm },
+    options: {
+      readonly thinkMs: number;
+      readonly isReadOnly?: boolean;
+      readonly term?: LeaderTerm;
+      readonly signal?: AbortSignal;
+    },
   ): Promise<QuorateError | null> {
     const { name, process, cluster, trace } = this.#program;
-    const { thinkMs, isReadOnly = false, term } = options;
+    const { thinkMs, isReadOnly = false, term, signal } = options;
     const id = this.#calls.length;
     const revisions = cluster.usable.map(({ store }) => (store?.isInstalling === false ? store.revision : 0));
     const call: TransactionCall = {
@@ -140,7 +161,7 @@ export class Transactor {
       if (!isReadOnly) tx.put(markPrefix + name, run.mark);
       return run;
     };
-    const result = await outcomeOf(this.client.transact(runOnce, term ? { held: term.held } : {}));
+    const result = await outcomeOf(this.client.transact(runOnce, term ? { held: term.held } : { signal }));
     const error = result instanceof QuorateError ? result : null;
     call.outcome = result instanceof QuorateError ? result.outcome : result;
     trace.detail(name, () => `ends ${call.what} after ${call.runs.length} runs: ${String(error ?? 'done')}`);
