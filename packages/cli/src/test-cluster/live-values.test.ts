@@ -115,3 +115,21 @@ test('keys that are not UTF-8 stay apart in a live map, and a signal closes it',
   await ended;
   assert.deepEqual(seen, [2]);
 });
+
+test('a slow loop over latest() gets the present state, and a plain loop every state', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const numbers = cluster.client.values<number>('n/');
+  await numbers.put('gone', 0);
+  const live = await numbers.liveMap();
+  const [latest, every] = [live.latest(), live[Symbol.asyncIterator]()];
+  await Promise.all([latest.next(), every.next()]);
+  await numbers.put('a', 1);
+  await numbers.delete('gone');
+  await live.waitForRevision((await numbers.put('a', 2)).revision);
+  const { current, changed, revision } = (await latest.next()).value;
+  assert.deepEqual([[...current], changed, revision], [[['a', 2]], ['a', 'gone'], live.revision]);
+  assert.equal((await every.next()).value.current.get('a'), 1);
+  const waiting = latest.next();
+  await live.close();
+  assert.equal((await waiting).done, true);
+});

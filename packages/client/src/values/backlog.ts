@@ -34,6 +34,16 @@ export class Backlog<Value> implements FollowerListener<Value> {
     return first?.step ?? null;
   }
 
+  /** Takes all steps as one, which has the last change of each key. */
+  takeAll(): Step<Value> | null {
+    const steps = this.#steps.splice(0).map(({ step }) => step);
+    this.#bytes = 0;
+    const last = steps.at(-1);
+    if (last === undefined) return null;
+    const byKey = new Map(steps.flatMap(({ changes }) => changes).map((change) => [change.key, change]));
+    return { ...last, changes: [...byKey.values()] };
+  }
+
   /** Resolves at the next step, or at the end. */
   async news(): Promise<void> {
     await new Promise<void>((resolve) => {

@@ -3,12 +3,12 @@ import { type CallOptions, callNames, callOptions } from '../calls/call-options.
 import type { Caller } from '../calls/caller.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { printAs } from '../keys/printing.ts';
-import { OptionNames } from '../options/option-names.ts';
+import { noOptions, OptionNames } from '../options/option-names.ts';
 import type { QuorateError } from '../quorate-error.ts';
 import { Backlog } from './backlog.ts';
 import { Follower, type FollowingClient, type LiveOptions, type Source } from './follower.ts';
 import { checkText, nameAfter } from './key-names.ts';
-import { Mirror } from './mirror.ts';
+import { Mirror, type Step } from './mirror.ts';
 
 /** A live value or map at one moment. */
 export type LiveState<Current> = {
@@ -26,21 +26,32 @@ export type LiveState<Current> = {
 
 /** One round of a loop over a live value or map. */
 export type LiveUpdate<Current> = LiveState<Current> & {
+  /**
+   * The state of this round. In a slow loop it is older than `live.current`, and may list work that is done. Loop over
+   * `live.latest()` to skip old states, and act only on the keys in `changed`.
+   */
+  readonly current: Current;
   /** The keys that were put or deleted since the round before: in the first round all, and none if only `isInTouch` changed. */
   readonly changed: readonly string[];
 };
 
 /**
  * A value or a map that follows the store through failovers, compactions and restores, until it or its client is closed.
- * The changes of a transaction appear together. Read `current` whenever you need it, or loop with `for await`.
+ * The changes of a transaction appear together. Read `current` whenever you need it, or loop over `latest()` with `for await`.
  *
- * A loop gets the present state, then the state after each revision that changes it, and a round whenever `isInTouch`
+ * A loop over the object itself replays every state, however old it is by then.
+ * It gets the present state, then the state after each revision that changes it, and a round whenever `isInTouch`
  * changes. If it falls 4 MiB behind, or the history is compacted or restored, one round has all that has changed
  * meanwhile. Each loop has a Map of its own, which stays as it is during a round. Loops end without an error at `close`.
  */
 export type Live<Current> = LiveState<Current> &
   AsyncIterable<LiveUpdate<Current>> &
   AsyncDisposable & {
+    /**
+     * A loop whose every round begins with the present state. What changes during a round comes together in the next one. Use it
+     * whenever the loop awaits something: `for await (const { current, changed } of live.latest())`.
+     */
+    latest(): AsyncIterableIterator<LiveUpdate<Current>>;
     /**
      * Resolves when `current` has all changes up to a revision, such as that of a put. Rejects with `deadline-exceeded` after
      * `timeoutMs`, with `cancelled`, and with `client-closed` after `close`.
@@ -134,13 +145,17 @@ function toLive<Value, Current>(follower: Follower<Value>, select: Select<Value,
     get errors() {
       return [...mirror.errors.values()];
     },
+    latest() {
+      noOptions.check('latest', arguments[0], arguments[1]);
+      return updatesOf(follower, select, (backlog) => backlog.takeAll());
+    },
     async waitForRevision(revision, options = {}) {
       callOptions.check('waitForRevision', options, arguments[2]);
       await follower.waitForRevision(revision, options);
     },
     close,
     [Symbol.asyncDispose]: close,
-    [Symbol.asyncIterator]: () => updatesOf(follower, select),
+    [Symbol.asyncIterator]: () => updatesOf(follower, select, (backlog) => backlog.take()),
   };
   printAs(live, 'Live', ({ current, revision, isInTouch, outage, errors }) => ({
     current,
@@ -155,13 +170,14 @@ function toLive<Value, Current>(follower: Follower<Value>, select: Select<Value,
 async function* updatesOf<Value, Current>(
   follower: Follower<Value>,
   select: Select<Value, Current>,
+  take: (backlog: Backlog<Value>) => Step<Value> | null,
 ): AsyncGenerator<LiveUpdate<Current>, void, undefined> {
   const own = new Mirror<Value>();
   const backlog = new Backlog<Value>();
   follower.listeners.add(backlog);
   try {
     while (!follower.isEnded) {
-      const step = backlog.mustCatchUp ? own.stepTo(follower.mirror) : backlog.take();
+      const step = backlog.mustCatchUp ? own.stepTo(follower.mirror) : take(backlog);
       backlog.mustCatchUp = false;
       if (step === null) {
         await backlog.news();
