@@ -3,6 +3,9 @@ import { tagOf } from '@quorate/protocol/internal/realms';
 import type { KeyValue } from '../keys/key-value.ts';
 import { describeType, QuorateError } from '../quorate-error.ts';
 import { asProgram } from '../diagnostics/call-context.ts';
+import { completeDefaults } from './generated-defaults.ts';
+import { outputText, type Path, type Trial } from './json-trees.ts';
+import { findRepeatedTransform } from './repeated-transform.ts';
 
 type Issue = {
   readonly message: string;
@@ -20,6 +23,9 @@ export type StandardSchema<Input = unknown, Output = Input> = {
     readonly types?: { readonly input: Input; readonly output: Output } | undefined;
   };
 };
+
+/** A stored text, and the JSON of the different output that a schema has made of it. */
+export type Reading = { readonly schema: object; readonly stored: string; readonly read: string };
 
 /** The most issues that a message names. `cause` has all. */
 const namedIssuesMax = 3;
@@ -43,11 +49,22 @@ export class JsonCodec<Input, Output> {
     return this.#parse(key, 'stored', entry.text());
   }
 
+  /** Records a read for `encode`, before the program can change the value in place. Undefined if the schema has changed nothing. */
+  readingOf(entry: KeyValue | null, value: Output | undefined): Reading | undefined {
+    if (this.#schema === undefined || entry === null) return undefined;
+    const [stored, read] = [entry.text(), outputText(value)];
+    return stored === read ? undefined : { schema: this.#schema, stored, read };
+  }
+
   /**
-   * The text to store, and what a reader will make of it. The text is the schema's input, because the output of a
-   * transforming schema would not pass it again. Rejects with `invalid-value`.
+   * The text to store, and what a reader will make of it. The text is the schema's input with its generated defaults, because the
+   * output of a transforming schema would not pass it again. `reading` is what the input was made from. Rejects with `invalid-value`.
    */
-  async encode(key: string, input: Input): Promise<{ readonly text: string; readonly value: Output }> {
+  async encode(
+    key: string,
+    input: Input,
+    reading?: Reading,
+  ): Promise<{ readonly text: string; readonly value: Output }> {
     let text: string | undefined;
     try {
       text = JSON.stringify(input, refuseLoss);
@@ -56,7 +73,30 @@ export class JsonCodec<Input, Output> {
     }
     if (text === undefined)
       throw invalid(key, 'new', `cannot be written as JSON: its type is ${typeof input}`).error;
-    return { text, value: valueOf(await this.#parse(key, 'new', text)) };
+    // A schema's defaults read this clock, and not the client's.
+    const startedAtMs = Date.now();
+    const value = valueOf(await this.#parse(key, 'new', text));
+    const nextText = this.#schema === undefined ? text : outputText(value);
+    if (nextText === text) return { text, value };
+
+    const [given, next]: unknown[] = [JSON.parse(text), JSON.parse(nextText)];
+    const trial: Trial = (json) => this.#try(key, json);
+    if (reading !== undefined && reading.schema === this.#schema) {
+      const [stored, read]: unknown[] = [JSON.parse(reading.stored), JSON.parse(reading.read)];
+      const path = await findRepeatedTransform({ stored, read, given, next }, trial);
+      if (path !== undefined) throw transformedTwice(key, path);
+    }
+    const completion = await completeDefaults(given, next, startedAtMs, trial);
+    if (completion === null) return { text, value };
+    if ('unstorable' in completion) throw unstorableDefault(key, completion.unstorable);
+    return { text: JSON.stringify(completion.input), value };
+  }
+
+  async #try(key: string, json: unknown): ReturnType<Trial> {
+    const decoded = await this.#parse(key, 'new', JSON.stringify(json));
+    if (decoded.error === null) return { output: JSON.parse(outputText(decoded.value)), refused: [] };
+    const { cause } = decoded.error;
+    return { output: undefined, refused: Array.isArray(cause) ? Array.from(cause, pathOf) : [] };
   }
 
   async #parse(key: string, which: 'stored' | 'new', text: string): Promise<Decoded<Output>> {
@@ -111,7 +151,26 @@ function invalid(key: string, which: string, problem: string, cause?: unknown): 
   return { error: new QuorateError('invalid-value', message, { key, cause }) };
 }
 
-function describe({ message, path = [] }: Issue): string {
-  const names = path.map((step) => String(typeof step === 'object' ? step.key : step));
+function transformedTwice(key: string, path: Path): QuorateError {
+  const what = path.length === 0 ? 'is' : `has ${JSON.stringify(path.join('.'))}`;
+  const message = `the new value of ${JSON.stringify(key)} ${what} as it was read, and the schema would transform it a second time`;
+  const hint =
+    "A read returns the schema's output, but a write takes its input. Convert it back, or write through a view whose schema does not transform it.";
+  return new QuorateError('invalid-value', message, { key, hint });
+}
+
+function unstorableDefault(key: string, path: Path): QuorateError {
+  const message = `the new value of ${JSON.stringify(key)} lacks ${JSON.stringify(path.join('.'))}, whose default would differ at each read`;
+  const hint =
+    'The default cannot be stored, because the schema would refuse or change its JSON. Give the field a value. A date needs a schema that accepts strings, such as z.coerce.date().';
+  return new QuorateError('invalid-value', message, { key, hint });
+}
+
+function pathOf({ path = [] }: Issue): Path {
+  return Array.from(path, (step) => String(typeof step === 'object' ? step.key : step));
+}
+
+function describe(issue: Issue): string {
+  const [names, message] = [pathOf(issue), issue.message];
   return names.length === 0 ? message : `${names.join('.')}: ${message}`;
 }

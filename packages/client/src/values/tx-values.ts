@@ -1,11 +1,13 @@
 import { toBytes } from '../bytes.ts';
+import type { KeyValue } from '../keys/key-value.ts';
 import { isGiven, OptionNames } from '../options/option-names.ts';
 import type { QuorateError } from '../quorate-error.ts';
 import type { Attempt, TxRangeOptions } from '../transact/attempt.ts';
 import { insteadInTx, type TxPutOptions, txOptions } from '../transact/tx.ts';
+import { isBranch } from './json-trees.ts';
 import { checkText } from './key-names.ts';
 import { insteadOfRange } from './live.ts';
-import { type JsonCodec, valueOf } from './schema.ts';
+import { type Decoded, type JsonCodec, type Reading, valueOf } from './schema.ts';
 import { decodeEntries, type ValueEntry } from './value-entries.ts';
 
 export type TxListOptions = Omit<TxRangeOptions, 'keysOnly'> & {
@@ -17,6 +19,9 @@ const listOptions = new OptionNames<TxListOptions>(
   { limit: true, order: ['ascending', 'descending'], pageSize: true, onInvalid: true },
   { instead: { ...insteadOfRange, ...insteadInTx }, callback: 'Loop over it with `for await`.' },
 );
+
+/** What the views have read in a run, by whole key. An object is also listed by itself, because it may be put under another key. */
+const readingsOf = new WeakMap<Attempt, Map<unknown, Reading>>();
 
 /** A typed view in a transaction. Its keys, values and errors are those of `Values`, and its reads and writes those of `Tx`. */
 export class TxValues<Input = unknown, Output = Input> {
@@ -35,14 +40,17 @@ export class TxValues<Input = unknown, Output = Input> {
   async get(key: string): Promise<Output | undefined> {
     txOptions.none.check('values.get', arguments[1], arguments[2]);
     const entry = await this.#attempt.get(toBytes(this.#whole(key)));
-    return entry === null ? undefined : valueOf(await this.#codec.decode(entry));
+    return entry === null ? undefined : valueOf(await this.#decode(entry));
   }
 
   /** Sets a value. If you do not await it, an `invalid-value` fails the transaction. */
   put(key: string, value: Input, options: TxPutOptions = {}): Promise<void> {
     txOptions.put.check('values.put', options, arguments[3]);
     const whole = this.#whole(key);
-    const encode = async (): Promise<Uint8Array> => toBytes((await this.#codec.encode(whole, value)).text);
+    const readings = readingsOf.get(this.#attempt);
+    const reading = (isBranch(value) ? readings?.get(value) : undefined) ?? readings?.get(whole);
+    const encode = async (): Promise<Uint8Array> =>
+      toBytes((await this.#codec.encode(whole, value, reading)).text);
     return this.#attempt.putLater(toBytes(whole), encode, options);
   }
 
@@ -61,9 +69,20 @@ export class TxValues<Input = unknown, Output = Input> {
     return decodeEntries(
       this.#attempt.range({ prefix: this.#prefix }, pages),
       this.#prefix,
-      this.#codec,
+      { decode: (entry) => this.#decode(entry) },
       options,
     );
+  }
+
+  async #decode(entry: KeyValue): Promise<Decoded<Output>> {
+    const decoded = await this.#codec.decode(entry);
+    if (decoded.error !== null) return decoded;
+    const reading = this.#codec.readingOf(entry, decoded.value);
+    if (reading === undefined) return decoded;
+    const readings = readingsOf.get(this.#attempt) ?? new Map<unknown, Reading>();
+    readingsOf.set(this.#attempt, readings.set(entry.keyText(), reading));
+    if (isBranch(decoded.value)) readings.set(decoded.value, reading);
+    return decoded;
   }
 
   #whole(key: string): string {

@@ -14,7 +14,7 @@ export type ValueEntry<Value> = { readonly key: string; readonly value: Value; r
 export async function* decodeEntries<Input, Output>(
   entries: AsyncIterable<KeyValue> | readonly KeyValue[],
   prefix: string,
-  codec: JsonCodec<Input, Output>,
+  codec: Pick<JsonCodec<Input, Output>, 'decode'>,
   { onInvalid, limit }: { readonly onInvalid?: (error: QuorateError) => void; readonly limit?: number },
 ): AsyncGenerator<ValueEntry<Output>, void, undefined> {
   let left = isGiven(limit) ? natural('limit', limit) : Infinity;

@@ -170,6 +170,9 @@ export class Values<Input = unknown, Output = Input> {
    * Replaces a value by what `change` makes of it, and resolves to the new value. The key keeps its lease. `change` gets
    * undefined if the key does not exist. If it throws, nothing is written, and the update rejects with that error.
    *
+   * `change` gets the schema's output and returns its input. If the schema would transform an untouched field a second time, the
+   * update rejects with `invalid-value`.
+   *
    * If somebody else changes the key meanwhile, `change` runs again, so it should have no other effects. The updates of one
    * client on one key run in the order of their calls, but pass one whose `change` outlasts its `timeoutMs` or its `signal`.
    * `timeoutMs` applies to each request, and to the wait in that queue while it does not move. Rejects with `conflict` after `attemptsMax`.
@@ -194,13 +197,14 @@ export class Values<Input = unknown, Output = Input> {
     const once = async (attempt: Attempt): Promise<Output> => {
       const entry = await attempt.get(bytes);
       const current = await this.#valueOf(entry);
+      const reading = this.#codec.readingOf(entry, current);
       const input = await this.#queues.awaitChange(whole, asProgram(change, current));
       if (input === undefined) {
         const message = `the function that updates ${JSON.stringify(whole)} returned undefined`;
         const hint = 'Return the new value, also after changing it in place. To remove the key, use delete.';
         throw new QuorateError('invalid-value', message, { key: whole, hint });
       }
-      const { text, value } = await this.#codec.encode(whole, input);
+      const { text, value } = await this.#codec.encode(whole, input, reading);
       attempt.put(bytes, toBytes(text), { keepLease: entry !== null });
       return value;
     };

@@ -1,0 +1,135 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import test from 'node:test';
+import type { StandardSchema } from '@quorate/client';
+import { openTestCluster } from 'quorate/testing';
+import * as valibot from 'valibot';
+import { z } from 'zod';
+
+const cents = z.number().transform((euros) => euros * 100);
+const product = z.object({ price: cents, stock: z.number() });
+const lamp = { price: 20, stock: 9 };
+const sell = (old: typeof lamp): typeof lamp => ({ ...old, stock: old.stock - 1 });
+const sellInEuros = (old: typeof lamp): typeof lamp => ({ ...sell(old), price: old.price / 100 });
+const stocked = z.object({ stock: z.number() });
+const twice = { code: 'invalid-value', message: /transform it a second time/ };
+
+type Update = [schema: StandardSchema, first: unknown, change: (old: never) => unknown];
+
+test('an update that would transform an untouched field again is refused', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const renaming = stocked
+    .extend({ old: z.string().optional() })
+    .transform(({ old, stock }) => ({ name: old, stock }));
+  const updates: Update[] = [
+    [product, lamp, sell],
+    [product, lamp, (old: object) => Object.assign(old, { stock: 1 })],
+    [cents, 20, (old) => old],
+    [z.array(product), [{ price: 1, stock: 1 }, lamp], (old: unknown[]) => old.slice(1)],
+    [z.array(product), [lamp], (old: (typeof lamp)[]) => old.map(sell)],
+    [z.array(cents), [1, 100], (old: number[]) => [...old, 5]],
+    [renaming, { old: 'lamp', stock: 9 }, sell],
+    [stocked.extend({ price: cents.default(500) }), { stock: 9 }, sell],
+    [
+      valibot.object({ url: valibot.pipe(valibot.string(), valibot.transform(encodeURI)) }),
+      { url: ' ' },
+      (old) => old,
+    ],
+  ];
+  for (const [schema, first, change] of updates) {
+    const view = cluster.client.values('', schema);
+    await view.put('k', first);
+    await assert.rejects(view.update('k', change as never), twice, JSON.stringify(first));
+    assert.deepEqual(await cluster.client.values('').get('k'), first);
+  }
+});
+
+test('harmless transforms, computed fields and functions that convert back store what was given', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const date = z.string().transform((text) => new Date(text));
+  const updates: Update[] = [
+    [product, lamp, sellInEuros],
+    [product.transform((old) => ({ ...old, total: old.price * old.stock })), lamp, sellInEuros],
+    [
+      stocked.extend({ at: date, name: z.string().trim() }),
+      { stock: 9, at: '2020-01-01', name: ' a ' },
+      sell,
+    ],
+    [
+      stocked.extend({ color: z.string().default('red'), at: z.coerce.date().default(new Date(0)) }),
+      { stock: 9 },
+      sell,
+    ],
+    [
+      stocked.transform((old) => ({ ...old, readAt: new Date(), ageMs: performance.now() })),
+      { stock: 9 },
+      sell,
+    ],
+    [
+      stocked.strict().transform((old) => ({ ...old, readAt: new Date() })),
+      { stock: 9 },
+      () => ({ stock: 1 }),
+    ],
+    [z.array(cents), [1], () => [1, 100]],
+    [z.array(cents), [1, 100], () => [100]],
+    [z.array(z.number()).transform((all) => all.toSorted((a, b) => a - b)), [3, 1], () => [1, 0]],
+    [z.string().transform(BigInt), '1', (old: bigint) => String(old + 1n)],
+  ];
+  for (const [schema, first, change] of updates) {
+    const view = cluster.client.values('', schema);
+    await view.put('k', first);
+    assert.equal((await cluster.client.get('k'))?.text(), JSON.stringify(first));
+    let given: unknown;
+    await view.update('k', (old) => (given = change(old as never)));
+    assert.equal((await cluster.client.get('k'))?.text(), JSON.stringify(given));
+  }
+});
+
+test('a transaction cannot put back an output that it has read', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  const view = client.values('p/', product);
+  await view.put('a', lamp);
+  const copy = (to: string, change: typeof sell): Promise<void> =>
+    client.transact(async (tx) => view.in(tx).put(to, change((await view.in(tx).get('a')) ?? assert.fail())));
+  await assert.rejects(copy('a', sell), { message: /"p\/a" has "price" as it was read/ });
+  await assert.rejects(
+    copy('b', (old) => old),
+    twice,
+  );
+  const listing = client.transact(async (tx) => {
+    for await (const { key, value } of view.in(tx).list()) await view.in(tx).put(key, sell(value));
+  });
+  await assert.rejects(listing, twice);
+  await copy('a', sellInEuros);
+  assert.deepEqual(await view.get('a'), { price: 2_000, stock: 8 });
+});
+
+test('a generated default is stored, or the write is refused', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  const id = z.string().default(() => randomUUID());
+  const at = z.coerce.date().default(() => new Date());
+  const view = client.values(
+    '',
+    z.object({ id, at, color: z.string().default('red'), items: z.array(z.object({ id, price: cents })) }),
+  );
+  const written = await view.update('k', () => ({ items: [{ price: 1 }] }));
+  assert.deepEqual(await view.get('k'), written);
+  assert.deepEqual(await client.values('').get('k'), {
+    id: written.id,
+    at: written.at.toISOString(),
+    items: [{ id: written.items[0]?.id, price: 1 }],
+  });
+  const other = client.values(
+    '',
+    valibot.object({ id: valibot.optional(valibot.string(), () => randomUUID()) }),
+  );
+  await other.put('k', {});
+  assert.deepEqual(await other.get('k'), await other.get('k'));
+  for (const field of [id.transform((text) => `id-${text}`), z.date().default(() => new Date())])
+    await assert.rejects(client.values('', z.object({ field })).put('none', {}), {
+      message: /lacks "field"/,
+    });
+  assert.equal(await client.get('none'), null);
+});

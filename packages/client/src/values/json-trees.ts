@@ -1,0 +1,64 @@
+/** Compares and edits parsed JSON. Standard Schema cannot be inspected, so only its inputs and outputs show what a schema does. */
+import { isDeepStrictEqual } from 'node:util';
+import { tagOf } from '@quorate/protocol/internal/realms';
+
+/** The names and indexes that lead to a field. */
+export type Path = readonly string[];
+
+/** Runs a schema. `output` is JSON, or undefined if the input is not valid. `refused` has the paths of the issues. */
+export type Trial = (
+  input: unknown,
+) => Promise<{ readonly output: unknown; readonly refused: readonly Path[] }>;
+
+/** A schema's output as JSON, for comparisons. An output may be anything: one without JSON, such as a cycle, counts as null. */
+export function outputText(output: unknown): string {
+  try {
+    return JSON.stringify(output, comparable) ?? 'null';
+  } catch {
+    return 'null';
+  }
+}
+
+function comparable(_name: string, value: unknown): unknown {
+  if (typeof value === 'bigint') return String(value);
+  return isBranch(value) && ['Map', 'Set'].includes(tagOf(value)) ? [...(value as Iterable<unknown>)] : value;
+}
+
+export function isBranch(tree: unknown): tree is object {
+  return typeof tree === 'object' && tree !== null;
+}
+
+export function isRecord(tree: unknown): tree is object {
+  return isBranch(tree) && !Array.isArray(tree);
+}
+
+export function childOf(tree: unknown, name: string): unknown {
+  return isBranch(tree) && Object.hasOwn(tree, name) ? Reflect.get(tree, name) : undefined;
+}
+
+export function fieldAt(tree: unknown, path: Path): unknown {
+  return path.reduce(childOf, tree);
+}
+
+export function agreeAt(one: unknown, other: unknown, path: Path): boolean {
+  return isDeepStrictEqual(fieldAt(one, path), fieldAt(other, path));
+}
+
+/** The deepest paths at which two trees differ. */
+export function differences(one: unknown, other: unknown, path: Path = []): Path[] {
+  if (!isBranch(one) || !isBranch(other) || Array.isArray(one) !== Array.isArray(other))
+    return one === other ? [] : [path];
+  const names = new Set([...Object.keys(one), ...Object.keys(other)]);
+  return [...names].flatMap((name) => differences(childOf(one, name), childOf(other, name), [...path, name]));
+}
+
+/** A copy in which some fields are set. Their parents must exist. */
+export function withFields(tree: unknown, paths: readonly Path[], valueAt: (path: Path) => unknown): unknown {
+  const copy: unknown = JSON.parse(JSON.stringify(tree));
+  for (const path of paths) {
+    // An assignment would treat `__proto__` specially.
+    const field = { value: valueAt(path), enumerable: true };
+    Object.defineProperty(fieldAt(copy, path.slice(0, -1)), path.at(-1) as string, field);
+  }
+  return copy;
+}

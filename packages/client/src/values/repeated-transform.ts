@@ -1,0 +1,94 @@
+import { isDeepStrictEqual } from 'node:util';
+import { agreeAt, childOf, isRecord, type Path, type Trial } from './json-trees.ts';
+
+/** A value, or one of its fields, at each stage of a read and the write that follows it. All are JSON. */
+type Stages = {
+  readonly stored: unknown;
+  /** The schema's output for `stored`, which the program got. */
+  readonly read: unknown;
+  /** The schema's output for `read`, if it is known. */
+  readonly reread?: unknown;
+  /** What the program writes. */
+  readonly given: unknown;
+  /** The schema's output for `given`. */
+  readonly next: unknown;
+};
+
+/**
+ * Finds a field that the program writes back as it was read, and that changes because the schema transforms it again.
+ *
+ * Such a field may also change because the schema computes it from other fields or from the time. So it counts only if its stored
+ * form gives another result, and if the result is repeatable.
+ *
+ * The caller refuses the write. To store the old form instead would silently lose a new input that happens to equal the old output.
+ */
+export async function findRepeatedTransform(stages: Stages, trial: Trial): Promise<Path | undefined> {
+  const changed: Path[] = [];
+  restore(stages, [], changed);
+  if (changed.length === 0) return undefined;
+  const suspects: Path[] = [];
+  const restored = restore({ ...stages, reread: (await trial(stages.read)).output }, [], suspects);
+  if (suspects.length === 0) return undefined;
+  const { output: intended } = await trial(restored);
+  const { output: again } = await trial(stages.given);
+  return suspects.find((path) => !agreeAt(intended, stages.next, path) && agreeAt(again, stages.next, path));
+}
+
+/** Returns `given` with the stored form of each field that is untouched but would change. Adds their paths to `found`. */
+function restore(stages: Stages, path: Path, found: Path[]): unknown {
+  const { stored, read, reread, given, next } = stages;
+  if (read === undefined || [stored, reread, next].some((other) => isDeepStrictEqual(read, other)))
+    return given;
+  const restoreChild = (oldName: string, name: string): unknown => {
+    const old = {
+      stored: childOf(stored, oldName),
+      read: childOf(read, oldName),
+      reread: childOf(reread, oldName),
+    };
+    return restore(
+      { ...old, given: childOf(given, name), next: childOf(next, name) },
+      [...path, name],
+      found,
+    );
+  };
+  if (isRecord(read) && isRecord(given)) {
+    // The program has not seen the stored name of a field that the schema renames.
+    const unseen = Object.entries(isRecord(stored) ? stored : {}).filter(
+      ([name]) => !Object.hasOwn(read, name),
+    );
+    return Object.fromEntries([
+      ...unseen,
+      ...Object.keys(given).map((name) => [name, restoreChild(name, name)]),
+    ]);
+  }
+  if (isDeepStrictEqual(read, given)) {
+    found.push(path);
+    return stored;
+  }
+  if (!Array.isArray(stored) || !Array.isArray(read) || !Array.isArray(given)) return given;
+  return originsOf(textsOf(stored), textsOf(read), textsOf(given)).map((origin, index): unknown =>
+    origin === null ? given[index] : restoreChild(String(origin), String(index)),
+  );
+}
+
+function textsOf(items: readonly unknown[]): string[] {
+  return items.map((item) => JSON.stringify(item));
+}
+
+/** The index at which each given item was read, because it may have moved. Null if the program has converted that item back. */
+function originsOf(
+  stored: readonly string[],
+  read: readonly string[],
+  given: readonly string[],
+): (number | null)[] {
+  const [storedTexts, givenTexts] = [new Set(stored), new Set(given)];
+  if (given.every((text) => storedTexts.has(text))) return given.map(() => null);
+  const readAt = new Map(read.map((text, index) => [text, index]));
+  return given.map((text, index) => {
+    const origin = readAt.get(text) ?? index;
+    return storedTexts.has(text) ||
+      (givenTexts.has(stored[origin] ?? '') && !readAt.has(stored[origin] ?? ''))
+      ? null
+      : origin;
+  });
+}
