@@ -102,7 +102,7 @@ function publicExports({ exports }: Manifest): string[] {
 }
 
 const isAdapter = (name: string): boolean =>
-  /\/(?:express-[a-z-]+|keyv|node-cron|socket\.io|unstorage)$/.test(name);
+  /\/(?:express-[a-z-]+|keyv|node-cron|opentelemetry|socket\.io|unstorage)$/.test(name);
 
 /** A program that imports all adapters, or all else that is published. */
 function importEverything(packages: Iterable<Manifest>, adapters: boolean): string {

@@ -1,4 +1,4 @@
-/** Runs the recipe of the guide with OpenTelemetry's own packages. Nothing unsubscribes it, so this file has a process of its own. */
+/** Runs `quorate/opentelemetry` with OpenTelemetry's own packages. Their setup is global, so this file has a process of its own. */
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe, tracingChannel } from 'node:diagnostics_channel';
@@ -21,11 +21,10 @@ import {
   QuorateClient,
   type UnaryResult,
 } from 'quorate';
+import { traceQuorate } from 'quorate/opentelemetry';
 import { withTestCluster } from 'quorate/testing';
 import { z } from 'zod';
 import { freePorts } from './harness/free-ports.ts';
-import { Guide } from './harness/guide.ts';
-import { runSnippet } from './harness/snippet.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 const exporter = new InMemorySpanExporter();
@@ -33,9 +32,7 @@ context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
 trace.setGlobalTracerProvider(
   new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }),
 );
-// The guide tells those who have set up OpenTelemetry to take only part 2 of its program.
-const program = new Guide('docs/guides/tracing.md').block('tracer.startSpan(');
-await runSnippet(program.replace(/\/\/ Part 1[^]*(\/\/ Part 2[^]*)\/\/ Part 3[^]*/, '$1'));
+traceQuorate();
 
 const tracer = trace.getTracer('test');
 const parents = new Map<string | undefined, string>([[undefined, 'none']]);
@@ -329,4 +326,35 @@ test('a failed call ends its span with the code, and no message has a value or a
     );
     assert.match(published.join(), /users\.add/);
     assert.doesNotMatch(published.join(), /secret|Uint8Array|Buffer/);
+  }));
+
+test('the span of a transaction has the number of its runs', () =>
+  withTestCluster({ members: 1, seed: 1 }, async (cluster) => {
+    const { client } = cluster;
+    const other = cluster.startProcess('other').client;
+    await client.transact(async (tx) => {
+      if ((await tx.get('a')) === null) await other.put('a', '1');
+      tx.put('a', '2');
+    });
+    await assert.rejects(client.values('').update('a', () => undefined));
+    assert.deepEqual(
+      exporter
+        .getFinishedSpans()
+        .map(({ name, attributes }) => [name, attributes['quorate.transaction.runs']]),
+      [
+        ['quorate put', undefined],
+        ['quorate transact', 2],
+        ['quorate values.update', 1],
+      ],
+    );
+  }));
+
+test('tracing that was started twice makes one span, and none after its stop', (t) =>
+  withTestCluster({ members: 1, seed: 1 }, async ({ client }) => {
+    t.after(() => void traceQuorate());
+    const stop = traceQuorate();
+    await client.get('a');
+    stop();
+    await client.get('a');
+    assert.deepEqual(takeSpans(), ['none > get']);
   }));

@@ -16,6 +16,8 @@ export type TracedCall = {
   readonly method: string;
   /** Set before the event `error`. */
   error?: TracedError;
+  /** How often the function of `transact` or `values.update` has begun to run. Set at its first run. */
+  runs?: number;
 };
 
 /** The message of the channel `quorate:retry`: an attempt has failed, and another one follows. */

@@ -62,9 +62,23 @@ function either(plain: Method, traced: Method): Method {
   return Object.defineProperties(method, { name: { value: plain.name }, length: { value: plain.length } });
 }
 
+/** The calls that may run a function several times, with its index among their arguments. */
+const workIndexes: Readonly<Record<string, number>> = { transact: 0, 'values.update': 1 };
+
+function countingRuns(call: TracedCall, work: unknown): unknown {
+  // The method refuses anything else.
+  if (typeof work !== 'function') return work;
+  return (...values: unknown[]): unknown => {
+    call.runs = (call.runs ?? 0) + 1;
+    return work(...values);
+  };
+}
+
 function published(method: string, plain: Method): Method {
+  const workIndex = workIndexes[method];
   return function (...values) {
     const call = new OpenCall(method);
+    if (workIndex !== undefined) values[workIndex] = countingRuns(call.call, values[workIndex]);
     return start.runStores(call.call, () => {
       try {
         const result = during(call, () => plain.apply(this, values));
