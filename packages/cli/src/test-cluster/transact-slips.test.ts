@@ -47,18 +47,29 @@ test('writes that cause no conflict are not blamed for those of others, whose ke
   assert.equal((await client.get('runs')).text(), '4');
 });
 
-test('a hung function gives up its key when it is cancelled, or after its time limit', async () => {
+test('a hung function gives up its key when it is cancelled, or when another has waited in vain', async () => {
   await using cluster = await openTestCluster({ members: 1 });
   const values = cluster.client.values('');
+  const add = () => values.update('n', (n = 0) => n + 1, { timeoutMs: 500 });
   const cancel = new AbortController();
-  for (const [options, end, sum] of [
-    [{ signal: cancel.signal, timeoutMs: 3_600_000 }, () => cancel.abort(), 1],
-    [{ timeoutMs: 500 }, () => cluster.advance(500), 2],
-  ]) {
-    await new Promise((hangs) => void values.update('n', () => new Promise(hangs), options));
-    await end();
-    assert.equal(await values.update('n', (n = 0) => n + 1, { timeoutMs: 500 }), sum);
-  }
+  await new Promise((hangs) => void values.update('n', () => new Promise(hangs), { signal: cancel.signal }));
+  cancel.abort();
+  assert.equal(await add(), 1);
+  const late = Promise.withResolvers();
+  const passed = values.update('n', () => late.promise, { timeoutMs: 100 });
+  await assert.rejects(add(), { code: 'deadline-exceeded' });
+  assert.equal(await add(), 2);
+  late.resolve(0);
+  await assert.rejects(passed, { code: 'conflict', key: 'n' });
+});
+
+test('an update keeps its place beyond its time limit while the later ones can wait', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const values = cluster.client.values('');
+  const first = values.update('k', () => cluster.clock.sleep(700).then(() => 'first'), { timeoutMs: 500 });
+  await cluster.advance(600);
+  await Promise.all([first, values.update('k', () => 'second', { timeoutMs: 500 })]);
+  assert.equal(await values.get('k'), 'second');
 });
 
 for (const where of ['another', 'the same']) {

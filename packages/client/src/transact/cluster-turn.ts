@@ -24,6 +24,11 @@ const waitShare = 0.4;
 /** After so long in the queue, a transaction tries without its turn. */
 const waitMaxMs = 300_000;
 
+/** A turn that ends before the run does would hold the others up for nothing. */
+export function fitsTurn(attemptMs: number): boolean {
+  return holdMinMs + attemptMs <= holdMaxMs;
+}
+
 /** The place of one transaction in the cluster's queue, which a failed commit gives it (decision 0033). */
 export class ClusterTurn implements Disposable {
   readonly #caller: Caller;
@@ -49,8 +54,7 @@ export class ClusterTurn implements Disposable {
     send: (turn: TxnRequest['turn']) => Promise<boolean>,
   ): Promise<boolean> {
     const { settings, sender } = this.#caller;
-    // A turn that ends before the run does would hold the others up for nothing.
-    const stays = wantsTurn && this.#failures < attemptsPerTurn && holdMinMs + attemptMs <= holdMaxMs;
+    const stays = wantsTurn && this.#failures < attemptsPerTurn && fitsTurn(attemptMs);
     // Both need cluster version 5.
     if (!sender.order.isChecked || (!this.isQueued && !stays)) return send(undefined);
     this.#id ||= 1 + Math.floor(settings.random() * 2 ** 52);

@@ -88,7 +88,7 @@ export class LocalQueues {
     for (const name of names) (this.#queues.get(name) as Queue).moves += 1;
   }
 
-  /** Runs the program's function. It may hang, so the entry leaves when it is cancelled, or when it outlasts its time limit. */
+  /** Runs the program's function. It may hang, so the entry leaves when it is cancelled, or when another has waited in vain. */
   async during<Result>(
     { settings }: Caller,
     entry: QueueEntry,
@@ -105,12 +105,12 @@ export class LocalQueues {
     }
   }
 
-  /** Removes the first entries of these queues whose function has run for longer than both their own limit and the waiter's. */
-  #removeHung({ names }: QueueEntry, limitMs: number, nowMs: number): void {
+  /** Removes the first entries of these queues whose function has outlasted their time limit. */
+  #removeHung({ names }: QueueEntry, nowMs: number): void {
     for (const name of names) {
       for (const first of (this.#queues.get(name) as Queue).entries) {
         const { running } = first;
-        if (running === null || nowMs - running.sinceMs < Math.max(limitMs, running.limitMs)) break;
+        if (running === null || nowMs - running.sinceMs < running.limitMs) break;
         this.leave(first, true);
       }
     }
@@ -129,8 +129,6 @@ export class LocalQueues {
     if (entry.behind === 0) return true;
     const { settings, sender } = caller;
     const limitMs = integer('timeoutMs', timeoutMs ?? settings.timeoutMs, 1);
-    this.#removeHung(entry, limitMs, settings.clock.nowMs());
-    if (entry.behind === 0) return true;
     if (this.#waiting >= settings.queuedCallsMax) {
       const message = `${this.#waiting} updates are waiting already`;
       throw new QuorateError('client-overloaded', message, key === undefined ? {} : { key });
@@ -147,7 +145,7 @@ export class LocalQueues {
         if (first.signal.aborted) return true;
         sender.pauses.throwIfEnded(signal, { outcome: 'none' });
         if (moves() !== before) continue;
-        this.#removeHung(entry, limitMs, settings.clock.nowMs());
+        this.#removeHung(entry, settings.clock.nowMs());
         return false;
       }
     } finally {

@@ -57,22 +57,22 @@ export class ReadSet {
     return this.#ranges.map(({ whole }) => whole).filter((range) => keys.some(isIn(range)));
   }
 
-  /** The keys, and the starts of the ranges, that these writes have changed. */
-  changedBy({ puts, deletions }: DirectWrites, caller: Caller): Uint8Array[] {
-    if (puts.length + deletions.length === 0) return [];
+  /** A key, or the start of a range, that these writes have changed. */
+  changedBy({ puts, deletions }: DirectWrites, caller: Caller): Uint8Array | undefined {
+    if (puts.length + deletions.length === 0) return undefined;
     const textOf = (key: Uint8Array): string => toKeyText(caller.wholeKey(key));
     const [put, deleted] = [new Set(puts.map(({ key }) => toKeyText(key))), deletions.map(isIn)];
     const isDeleted = (key: Uint8Array): boolean => deleted.some((has) => has(textOf(key)));
-    const keys = [...this.#keys.values()].filter(
-      ({ key, modRevision }) => put.has(textOf(key)) || (modRevision > 0 && isDeleted(key)),
-    );
-    const ranges = this.#ranges.filter(
+    const single = this.#keys
+      .values()
+      .find(({ key, modRevision }) => put.has(textOf(key)) || (modRevision > 0 && isDeleted(key)));
+    const range = this.#ranges.find(
       (read) =>
         read.seen !== null &&
         (put.values().some(isIn({ ...read.seen, ...caller.wholeRange(read.seen) })) ||
           read.keys.some(isDeleted)),
     );
-    return [...keys.map(({ key }) => key), ...ranges.map(({ whole }) => whole.key)];
+    return single?.key ?? range?.whole.key;
   }
 
   /**

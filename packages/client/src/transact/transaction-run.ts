@@ -13,7 +13,7 @@ import { sendTransaction } from '../keys/transaction.ts';
 import { isGiven } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { Attempt } from './attempt.ts';
-import { ClusterTurn } from './cluster-turn.ts';
+import { ClusterTurn, fitsTurn } from './cluster-turn.ts';
 import { conflictOf, holds, ownConflict, updateConflict } from './conflicts.ts';
 import { toKeyText } from './key-text.ts';
 import { LocalQueues, type QueueEntry, queueNameOf, slowSuffix } from './local-queues.ts';
@@ -52,8 +52,8 @@ export class TransactionRun {
   readonly #attemptsMax: number;
   readonly #update: Update | null;
   #entry: QueueEntry | null;
-  /** What the previous run has both read and changed through the client. */
-  #selfChanged: readonly string[] = [];
+  /** Whether the previous run has changed through the client what it had read. */
+  #hadOwnConflict = false;
 
   /** Throws `invalid-argument`. */
   constructor(caller: Caller, options: TransactOptions, update: Update | null = null) {
@@ -99,7 +99,7 @@ export class TransactionRun {
       state = null;
       const direct = new DirectWrites(this.#caller.root, attempt.snapshot);
       const made = await this.#inQueue(() => direct.during(() => attempt.run(work)));
-      if (made === null && isLast) throw await this.#conflict(attempt);
+      if (made === null && isLast) throw await this.#conflict(attempt, number);
       if (made === null) continue;
       const { result, writes } = made;
       // A transaction that only reads takes place at its snapshot, so it cannot conflict.
@@ -108,15 +108,16 @@ export class TransactionRun {
       const mayQueue =
         attempt.snapshot.state !== null &&
         !isLast &&
-        attempt.reads.changedBy(direct, this.#caller).length === 0;
+        attempt.reads.changedBy(direct, this.#caller) === undefined;
       const attemptMs = settings.clock.nowMs() - startMs;
       if (mayQueue && (await this.#waitsForOwn(attempt, writes, attemptMs))) continue;
       const wantsTurn = mayQueue && (this.#update !== null || this.#entry?.behind === 0);
       if (await turn.commit(wantsTurn, attemptMs, (asked) => this.#commit(attempt, writes, asked)))
         return result;
-      this.#checkOwnWrites(attempt.reads.changedBy(direct, this.#caller).map(decodeText), number);
+      this.#checkOwnWrites(attempt.reads.changedBy(direct, this.#caller), number);
       await this.#checkGuards();
-      if (isLast) throw await this.#conflict(attempt);
+      // An update that has lost its place would overwrite later ones.
+      if (isLast || this.#update?.entry.names.length === 0) throw await this.#conflict(attempt, number);
       if (turn.isQueued) state = await turn.reach(attempt.reads.keys, this.#call, () => this.#keepsWaiting());
       if (state === null)
         await sender.pauses.wait(backoffDelayMs(number, conflictBackoff, settings.random), this.#call.signal);
@@ -135,17 +136,18 @@ export class TransactionRun {
     return this.#update?.reservation.isAwaited !== true;
   }
 
-  /** One such write is allowed, because a function may create a key that it has found missing. */
-  #checkOwnWrites(selfChanged: readonly string[], runs: number): void {
-    const key = selfChanged.find((each) => runs === this.#attemptsMax || this.#selfChanged.includes(each));
-    if (key !== undefined) throw ownConflict(key, this.#update !== null, runs);
-    this.#selfChanged = selfChanged;
+  /** One such run is allowed, because a function may create a key that it has found missing. */
+  #checkOwnWrites(key: Uint8Array | undefined, runs: number): void {
+    if (key !== undefined && (this.#hadOwnConflict || runs === this.#attemptsMax))
+      throw ownConflict(decodeText(key), this.#update !== null, runs);
+    this.#hadOwnConflict = key !== undefined;
   }
 
-  async #conflict(last: Attempt): Promise<QuorateError> {
+  async #conflict(last: Attempt, runs: number): Promise<QuorateError> {
+    this.#caller.sender.pauses.throwIfEnded(this.#call.signal, { outcome: 'none' });
     return this.#update === null
-      ? conflictOf(this.#caller, last, this.#call, this.#attemptsMax)
-      : updateConflict(this.#update.key, this.#attemptsMax);
+      ? conflictOf(this.#caller, last, this.#call, runs)
+      : updateConflict(this.#update.key, runs);
   }
 
   /** An update reads nothing else, so it needs no revision. */
@@ -161,7 +163,8 @@ export class TransactionRun {
     attemptMs: number,
   ): Promise<boolean> {
     if (this.#entry !== null) return false;
-    const isSlow = attemptMs - snapshot.waitedMs > slowFunctionMs && this.#caller.sender.order.isChecked;
+    const getsTurn = this.#caller.sender.order.isChecked && fitsTurn(attemptMs);
+    const isSlow = getsTurn && attemptMs - snapshot.waitedMs > slowFunctionMs;
     const nameOf = ({ key }: { readonly key: Uint8Array }): string =>
       queueNameOf(this.#caller, key) + (isSlow ? slowSuffix : '');
     const ranges = reads.rangesWith(writes.map(({ key }) => toKeyText(key)));

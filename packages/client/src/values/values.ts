@@ -174,7 +174,7 @@ export class Values<Input = unknown, Output = Input> {
    * update rejects with `invalid-value`.
    *
    * If somebody else changes the key meanwhile, `change` runs again, so it should have no other effects. The updates of one
-   * client on one key run in the order of their calls, but pass one whose `change` outlasts its `timeoutMs` or its `signal`.
+   * client on one key run in the order of their calls, but pass one whose `change` is cancelled or has made another time out.
    * `timeoutMs` applies to each request, and to the wait in that queue while it does not move. Rejects with `conflict` after `attemptsMax`.
    *
    * Later writes of the client to the key wait for the update, unless `change` waits for I/O or a timer.
