@@ -27,7 +27,8 @@ export async function bundlePackage(directory = dist): Promise<readonly string[]
   const { output } = await build({
     ...sourceOptions,
     input: { main: 'packages/cli/src/main.ts', ...Object.fromEntries(library) },
-    external: [...frameworks],
+    // prom-client needs `@opentelemetry/api` too, and must work where that optional peer is not installed.
+    external: (id, importer = '') => frameworks.includes(id) && !/node_modules.prom-client/.test(importer),
     plugins: [
       inlinedFiles(inlined),
       hiddenLmdb,
