@@ -17,6 +17,7 @@ import { DirectWrites } from './direct-writes.ts';
 import { FullDatabase } from './full-database.ts';
 import { PreparedCall, type TimeLimit, timeLimitOf, type UnaryCall } from './prepared-call.ts';
 import type { UnaryMethod } from '../transport/ask-once.ts';
+import { renewalPath } from '../transport/first-answer.ts';
 import { attemptWithLogin, tryUntilDone } from './retries.ts';
 import { type EndedAttempt, Sender } from './sender.ts';
 import { Scope } from './scope.ts';
@@ -28,6 +29,9 @@ import type { CallEnd } from '../waiting/backlog.ts';
 
 /** Writes that wait for the end of the turn, to travel together. */
 export type HeldWrites = { sendIndividually(): void };
+
+/** The calls of a batch have no path of their own. */
+type EndedCall = Pick<PreparedCall, 'writeId' | 'ticket'> & { readonly path?: string };
 
 /** The most public methods that call each other, as `lock` calls `grantLease`, which calls `createLease`. */
 const nestedMethodsMax = 4;
@@ -47,6 +51,8 @@ export class Caller implements MemberLister {
   /** They are sent before any other write, which would overtake them. */
   heldWrites: HeldWrites | null = null;
   readonly #full: FullDatabase;
+  /** Renewals of leases have their own slots. Behind other calls, they would let a busy process seem dead. */
+  readonly #renewals: CallLimiter;
 
   /** The caller of a namespace has a `parent`, and shares its parts. */
   constructor(settings: Settings, parent?: Caller) {
@@ -59,6 +65,10 @@ export class Caller implements MemberLister {
     this.sessions = parent?.sessions ?? new ClientSessions(this.sender);
     this.watchStarts = parent?.watchStarts ?? new WatchStarts(this.sender);
     this.#full = parent === undefined ? new FullDatabase(this.sender) : parent.#full;
+    this.#renewals =
+      parent === undefined
+        ? new CallLimiter(settings.callsMax, settings.queuedCallsMax, settings.clock)
+        : parent.#renewals;
   }
 
   get isClosed(): boolean {
@@ -125,7 +135,11 @@ export class Caller implements MemberLister {
     try {
       const call = this.prepare(unary, options);
       const wait =
-        call.path === revokePath ? this.#admitRevocation(call) : this.admit(call.ticket, call, call.signal);
+        call.path === renewalPath
+          ? this.#renewals.acquire(call, call.signal)
+          : call.path === revokePath
+            ? this.#admitRevocation(call)
+            : this.admit(call.ticket, call, call.signal);
       const direct = unary.method.path === txnPath ? DirectWrites.of(this) : null;
       const finish =
         direct === null
@@ -259,13 +273,14 @@ export class Caller implements MemberLister {
   }
 
   /** Gives back the id, the ticket and the slot of a call. */
-  end({ writeId, ticket }: Pick<PreparedCall, 'writeId' | 'ticket'>, end: CallEnd = 'answered'): void {
+  end({ writeId, ticket, path }: EndedCall, end: CallEnd = 'answered'): void {
     writeId?.release();
     if (ticket !== null) {
       this.sender.order.leave(ticket, end);
       this.sender.window.release(ticket, end);
     }
-    this.limiter.release(end);
+    if (path === renewalPath) this.#renewals.release(end);
+    else this.limiter.release(end);
   }
 
   /** Closes all connections. Calls in flight and later calls reject with `client-closed`. */
@@ -277,7 +292,7 @@ export class Caller implements MemberLister {
     repair.close();
     discovery.close();
     order.close();
-    const settled = [this.sender.window.close(), this.limiter.close()];
+    const settled = [this.sender.window.close(), this.limiter.close(), this.#renewals.close()];
     await this.sessions.close();
     this.settings.login.close();
     endpoints.close();

@@ -72,6 +72,7 @@ const newerServices = [authService, browseService, versionsService].map(
 export class PreparedCall<Response extends object = object, Request extends object = object>
   implements Sendable
 {
+  readonly path: string;
   readonly to: 'leader' | 'any' | Route;
   readonly deadlineMs: number;
   readonly timeoutMs: number;
@@ -103,6 +104,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
     requestMaxBytes: number,
     body: Uint8Array = method.request.encode(request).finish(),
   ) {
+    this.path = method.path;
     this.to = to;
     this.deadlineMs = deadlineMs;
     this.timeoutMs = timeoutMs;
@@ -119,10 +121,6 @@ export class PreparedCall<Response extends object = object, Request extends obje
       const message = `the request is too large: ${this.body.length} bytes, and at most ${requestMaxBytes} are sent`;
       throw new QuorateError('request-too-large', message);
     }
-  }
-
-  get path(): string {
-    return this.#method.path;
   }
 
   get isOperation(): boolean {

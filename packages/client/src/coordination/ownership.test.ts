@@ -7,6 +7,7 @@ import { QuorateClient } from '../quorate-client.ts';
 import { FakeCluster, type Fault, toPut } from '../testing/index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { inTestNamespace } from '../testing/test-namespace.ts';
+import { guardKey } from './key-guard.ts';
 
 const noLeader: Fault = { kind: 'status', code: grpcStatus.unavailable, details: 'etcdserver: no leader' };
 
@@ -208,4 +209,20 @@ test('an invalid waitMs is refused', async () => {
     await assert.rejects(client.get('a', { timeoutMs: waitMs }), { code: 'invalid-argument' });
   }
   assert.equal(cluster.api.leases, 0);
+});
+
+test("the guard of an owner's key outlasts a full queue of its client", async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using other = new QuorateClient({ endpoints: cluster.endpoints, timeoutMs: 300_000 });
+  await using client = new QuorateClient({
+    endpoints: cluster.endpoints,
+    timeoutMs: 300_000,
+    callsMax: 1,
+    queuedCallsMax: 0,
+  });
+  const lock = await client.lock('job', { ttlSeconds: 3_600 });
+  await other.delete(lock.key);
+  const bulk = client.count({ prefix: 'items/' });
+  await assert.rejects(guardKey(lock, new AbortController().signal), { code: 'not-owner' });
+  await bulk;
 });

@@ -254,11 +254,17 @@ export class Ownership {
 
   /** Follows the key of an owner. Rejects with `not-owner` when it is gone, and with `cancelled`. */
   async guard(signal: AbortSignal): Promise<never> {
-    for (;;) {
-      const { revision, items } = await this.#readKey(signal);
-      const [entry] = items;
-      if (entry?.createRevision !== this.#revision) throw lostOwnership();
-      await this.#deletionOf(entry, revision + 1, signal);
+    for (let refusals = 0; ; ) {
+      try {
+        const { revision, items } = await this.#readKey(signal);
+        const [entry] = items;
+        if (entry?.createRevision !== this.#revision) throw lostOwnership();
+        await this.#deletionOf(entry, revision + 1, signal);
+      } catch (error) {
+        // The owner's own calls may fill the client's queue, which says nothing about the key.
+        if (!(error instanceof QuorateError && error.code === 'client-overloaded')) throw error;
+        await this.#caller.sender.pauses.before((refusals += 1), signal);
+      }
     }
   }
 

@@ -89,6 +89,11 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     return this.#grpc.isDirect;
   }
 
+  /** All that was written and read so far. */
+  get trafficBytes(): number {
+    return this.#socket.bytesWritten + this.#socket.bytesRead;
+  }
+
   /** Why there is no connection. */
   get problem(): ConnectionProblem {
     return explainEnd(this.#grpc.error, this.#stage);

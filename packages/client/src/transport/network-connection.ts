@@ -14,6 +14,8 @@ import {
 } from './connection.ts';
 import type { NetworkSettings } from './network-settings.ts';
 import { Http2Connection } from './http2-connection.ts';
+import { renewalPath } from './first-answer.ts';
+import { RenewalBypass } from './renewal-bypass.ts';
 import { type TransportFailure, unsent } from './transport-failure.ts';
 import { inBackground } from '../diagnostics/call-context.ts';
 
@@ -37,6 +39,7 @@ export class NetworkConnection implements Connection {
    * The open connections. New calls use the newest. A server that shuts down may still answer calls on an older one.
    */
   readonly #connections = new Set<Http2Connection>();
+  readonly #renewals = new RenewalBypass(() => new Http2Connection(this.#endpoint, this.#settings));
   #newest: Http2Connection | null = null;
   /**
    * The number of failed attempts since the last connection, and the earliest time of the next by `performance.now()`.
@@ -76,7 +79,9 @@ export class NetworkConnection implements Connection {
   unary(attempt: UnaryAttempt): Promise<UnaryResult> {
     const http2 = this.#current();
     if (!(http2 instanceof Http2Connection)) return Promise.resolve({ ok: false, failure: http2 });
-    return http2.operations.ask(attempt, this.#settings.login.token);
+    const { token } = this.#settings.login;
+    if (attempt.path === renewalPath) return this.#renewals.ask(http2, attempt, token);
+    return http2.operations.ask(attempt, token);
   }
 
   openStream(path: string, requireLeader: boolean): MessageStream {

@@ -1,0 +1,64 @@
+import { clearTimeout, setTimeout } from 'node:timers';
+import type { UnaryAttempt, UnaryResult } from './connection.ts';
+import type { Http2Connection } from './http2-connection.ts';
+
+/** Less traffic than this does not explain a late renewal. */
+const bulkMinBytes = 16 * 1024;
+/** A renewal is overdue after this part of its time, and at the latest after so many milliseconds. */
+const overduePart = 1 / 3;
+const overdueMaxMs = 1_000;
+
+/**
+ * Sends the renewals of leases to one endpoint. Nothing overtakes the bytes that a connection has sent already, and on a slow link
+ * those can outlast a lease. So an overdue renewal on a busy connection is copied to a second one, which lasts while copies use it.
+ */
+export class RenewalBypass {
+  readonly #connect: () => Http2Connection;
+  /** The traffic of each connection that is known to have arrived, because a later renewal was answered. */
+  readonly #arrivedBytes = new WeakMap<Http2Connection, number>();
+  #second: Http2Connection | null = null;
+  #copies = 0;
+
+  constructor(connect: () => Http2Connection) {
+    this.#connect = connect;
+  }
+
+  /** Resolves to the result on `main`, unless a copy succeeds before. So closing `main` also ends the second connection. */
+  async ask(main: Http2Connection, attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
+    const { promise, resolve, reject } = Promise.withResolvers<UnaryResult>();
+    const { trafficBytes } = main;
+    main.askAlone(attempt, token).then((result) => {
+      if (result.ok) this.#arrivedBytes.set(main, trafficBytes);
+      resolve(result);
+    }, reject);
+    let isCopied = false;
+    const copy = (): void => {
+      if (main.state !== 'ready' || main.trafficBytes - (this.#arrivedBytes.get(main) ?? 0) < bulkMinBytes)
+        return;
+      isCopied = true;
+      this.#copies += 1;
+      this.#askSecond(attempt, token).then((result) => {
+        if (result?.ok === true) resolve(result);
+      }, reject);
+    };
+    const timer = setTimeout(copy, Math.min(attempt.timeoutMs * overduePart, overdueMaxMs));
+    try {
+      return await promise;
+    } finally {
+      clearTimeout(timer);
+      if (isCopied && (this.#copies -= 1) === 0) this.#disconnect();
+    }
+  }
+
+  /** Resolves to null if there is no second connection. */
+  async #askSecond(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult | null> {
+    const second = (this.#second ??= this.#connect());
+    await second.settled;
+    return second.state === 'ready' ? second.askAlone(attempt, token) : null;
+  }
+
+  #disconnect(): void {
+    this.#second?.destroy();
+    this.#second = null;
+  }
+}
