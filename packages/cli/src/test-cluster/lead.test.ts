@@ -173,3 +173,19 @@ test('wrong arguments are refused', () =>
     for (const wrong of [{ ttlSeconds: 0 }, { ttl: 5 }, { onError: 1 }, { signal: {} }, { value: 1 }])
       await assert.rejects(client.lead('e', assert.ok, wrong as never), invalid);
   }));
+
+test('terms that keep ending at once cause one warning with the cure, and longer ones none', async () => {
+  const warningsAfter = (termMs: number): Promise<string[]> =>
+    warningsOf(() =>
+      withTestCluster(options, async (cluster) => {
+        const { terms } = await join(cluster, 'a', () => cluster.clock.sleep(termMs));
+        await cluster.until(() => terms.length > 7);
+      }),
+    );
+  const [warning, ...others] = await warningsAfter(10);
+  assert.match(
+    String(warning),
+    /candidacy for e: its function has returned at once.*once\(signal, 'abort'\)/,
+  );
+  assert.deepEqual([others, await warningsAfter(1_500)], [[], []]);
+});

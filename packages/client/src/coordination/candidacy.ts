@@ -29,6 +29,10 @@ export type LeaderTerm = {
 /** May return a promise. The term ends when that settles. */
 export type LeaderFunction = (term: LeaderTerm) => unknown;
 
+/** A function that returns within this time, in so many terms in a row, has probably left its work running. */
+const quickReturnMs = 1_000;
+const quickReturnsBeforeWarning = 3;
+
 /** One run of the function. */
 type Run = { readonly signal: AbortSignal };
 
@@ -58,6 +62,7 @@ export class KeptCandidacy implements Candidacy {
   readonly #work: LeaderFunction;
   readonly #supervisor: Supervisor;
   #run: Run | null = null;
+  #quickReturns = 0;
 
   private constructor(
     client: QueueClient,
@@ -164,16 +169,34 @@ export class KeptCandidacy implements Candidacy {
     this.#run = run;
     const work = async (): Promise<unknown> =>
       runs.run(run, () => asProgram(this.#work, { signal, fencingToken, held }));
+    const { clock } = this.#caller.settings;
+    const startMs = clock.nowMs();
     void work()
-      .catch((error: unknown) => {
-        if (!isCausedBy(signal, error)) supervisor.report(error);
-      })
+      .then(
+        () => this.#noteReturn(!signal.aborted && clock.nowMs() - startMs < quickReturnMs),
+        (error: unknown) => {
+          if (!isCausedBy(signal, error)) supervisor.report(error);
+        },
+      )
       .finally(leave);
     await left;
     this.#run = null;
     cancelTimer();
     signal.removeEventListener('abort', onAbort);
     supervisor.signal.removeEventListener('abort', onStop);
+  }
+
+  /** Warns once. Short terms may be intended, so this is nothing for `onError`, where a program may exit. */
+  #noteReturn(isQuick: boolean): void {
+    if (this.#quickReturns === quickReturnsBeforeWarning) return;
+    this.#quickReturns = isQuick ? this.#quickReturns + 1 : 0;
+    if (this.#quickReturns < quickReturnsBeforeWarning) return;
+    process.emitWarning(
+      `the candidacy for ${decodeText(this.#name)}: its function has returned at once in ${quickReturnsBeforeWarning} terms in a row. ` +
+        'A return gives up the leadership, so the timers and listeners that it has started run on every candidate. ' +
+        "To stay the leader, end the function with `if (!signal.aborted) await events.once(signal, 'abort')`, and stop them after that.",
+      { type: 'QuorateWarning', code: 'QUORATE_SHORT_TERMS' },
+    );
   }
 }
 
