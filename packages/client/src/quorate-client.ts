@@ -449,7 +449,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
 
   /**
    * Keeps a key present until the result is closed or the process dies, and puts it back after a lost lease, a deletion or a
-   * restore. See docs/guides/service-discovery.md.
+   * restore. A second call for the same key replaces the first. See docs/guides/service-discovery.md.
    *
    * Resolves when the key is in place or the cluster cannot be reached: `ready` waits for the key. Rejects if the cluster refuses
    * it, as with `permission-denied`. Later errors go to `onError`.

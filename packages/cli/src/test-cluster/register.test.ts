@@ -102,3 +102,36 @@ test('a key that can never be written is refused, and leaves no lease', () =>
     await assert.rejects(client.register('k', 'v'.repeat(2 ** 21)), { code: 'request-too-large' });
     assert.deepEqual(await client.leases(), []);
   }));
+
+test('a second registration of a client replaces the first, without a gap or an error', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client } = cluster;
+    const errors: unknown[] = [];
+    const given = { onError: (error: unknown) => errors.push(error) };
+    const first = await client.register('app/k', 'a', given);
+    const before = await client.get('app/k');
+    await assert.rejects(client.register('app/k', 'v'.repeat(2 ** 21)), { code: 'request-too-large' });
+    assert.equal(first.isRegistered, true);
+    const [second, third] = await Promise.all([
+      client.register('app/k', 'b', given),
+      client.namespace('app/').register('k', 'c', given),
+    ]);
+    await second.ready;
+    await first.close();
+    await cluster.advance(1_000);
+    const after = await client.get('app/k');
+    assert.deepEqual([after?.text(), after?.createRevision], ['c', before?.createRevision]);
+    await third.close();
+    await cluster.advance(3_000);
+    assert.deepEqual([await client.get('app/k'), await client.leases(), errors], [null, [], []]);
+  }));
+
+test('the first value does not come back if the second is registered and closed in an outage', () =>
+  withTestCluster(options, async (cluster) => {
+    const { process } = await register(cluster, 'a');
+    cluster.partition(process);
+    await (await register(cluster, 'b', process)).handle.close();
+    cluster.heal();
+    await cluster.advance(10_000);
+    assert.equal(await valueOf(cluster), undefined);
+  }));

@@ -1,4 +1,4 @@
-import { type Bytes, decodeText, toBytes } from '../bytes.ts';
+import { asBuffer, type Bytes, decodeText, toBytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import { compare } from '../keys/compare.ts';
 import type { Lease } from '../keys/lease.ts';
@@ -20,6 +20,9 @@ const lostLeasesMax = 8;
 /** How often a turn tries to write the key before it pauses. */
 const attemptsMax = 3;
 
+/** The registrations of each client that have not ended, by their whole key, in the order of their calls. */
+const openRegistrations = new WeakMap<Caller, Map<string, KeptRegistration[]>>();
+
 /**
  * A key that exists while this process lives. See docs/guides/service-discovery.md.
  */
@@ -38,6 +41,8 @@ export type Registration = AsyncDisposable & {
 /**
  * The key's lease says whose it is. A new registration takes the key from any other, once. The other one then waits until the
  * key is gone, so two never fight. Closing revokes only its own leases, so it cannot delete the key of a successor.
+ *
+ * An earlier registration of the same client does not wait, but is closed. That happens when the key has changed hands, so there is no gap.
  */
 export class KeptRegistration implements Registration {
   readonly ready: Promise<void>;
@@ -53,6 +58,14 @@ export class KeptRegistration implements Registration {
   /** The generation of `ClusterGuard` in which the key was last in place. A restored key may be a dead process's. */
   #generation: number | null = null;
   #isInPlace = false;
+  /** Whether `ready` has resolved. */
+  #isReady = false;
+  /** Whether `register` has resolved. One that is refused replaces nothing. */
+  #isAccepted = false;
+  /** Resolves when the first attempt has ended. Closing before that would make `register` reject. */
+  readonly #attempted = Promise.withResolvers<void>();
+  readonly #open: Map<string, KeptRegistration[]>;
+  readonly #wholeKey: string;
 
   private constructor(
     client: QueueClient,
@@ -65,6 +78,8 @@ export class KeptRegistration implements Registration {
     this.#caller = caller;
     this.#key = Uint8Array.from(toBytes(key));
     this.#value = Uint8Array.from(toBytes(value));
+    this.#wholeKey = asBuffer(caller.wholeKey(this.#key)).toString('latin1');
+    this.#open = openRegistrations.get(caller.root) ?? new Map();
     const subject = { operation: 'register', key: decodeText(this.#key) };
     this.#supervisor = new Supervisor(caller, `the registration of ${subject.key}`, subject, options);
     this.ready = this.#ready.promise;
@@ -81,12 +96,19 @@ export class KeptRegistration implements Registration {
     options: RegisterOptions,
   ): Promise<Registration> {
     const registration = new KeptRegistration(client, caller, key, value, options);
-    await registration.#supervisor.start('registration', {
-      begin: async () => void (await registration.#place()),
-      takeTurn: async () => registration.#follow(await registration.#place()),
-      end: async () => registration.#end(),
-    });
-    return registration;
+    openRegistrations.set(caller.root, registration.#open);
+    registration.#open.set(registration.#wholeKey, [...registration.#ofSameKey, registration]);
+    try {
+      await registration.#supervisor.start('registration', {
+        begin: async () => void (await registration.#place()),
+        takeTurn: async () => registration.#follow(await registration.#place()),
+        end: async () => registration.#end(),
+      });
+      registration.#isAccepted = true;
+      return registration;
+    } finally {
+      registration.#attempted.resolve();
+    }
   }
 
   get isRegistered(): boolean {
@@ -102,6 +124,31 @@ export class KeptRegistration implements Registration {
     await this.close();
   }
 
+  get #ofSameKey(): readonly KeptRegistration[] {
+    return this.#open.get(this.#wholeKey) ?? [];
+  }
+
+  get #earlier(): readonly KeptRegistration[] {
+    return this.#ofSameKey.slice(0, this.#ofSameKey.indexOf(this));
+  }
+
+  /** Whether a later registration of this client has that lease. */
+  #isOfReplacement(holder: bigint): boolean {
+    return this.#ofSameKey.slice(this.#earlier.length + 1).some((later) => later.#lease?.id === holder);
+  }
+
+  #becomeReady(): void {
+    this.#isReady = true;
+    this.#ready.resolve();
+  }
+
+  /** Never rejects. */
+  async #closeAsReplaced(): Promise<void> {
+    this.#becomeReady();
+    await this.#attempted.promise;
+    await this.#supervisor.stop();
+  }
+
   /** Writes the key, unless it is in place or a later registration has it. */
   async #place(): Promise<Placement> {
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
@@ -112,8 +159,10 @@ export class KeptRegistration implements Registration {
         this.#generation = this.#caller.sender.cluster.generation;
         this.#lostLeases = [];
         this.#supervisor.clearProblem();
-        this.#ready.resolve();
-      } else {
+        this.#becomeReady();
+        // `#end` waits for them.
+        for (const earlier of this.#earlier) void earlier.#closeAsReplaced();
+      } else if (!this.#isOfReplacement(placement.holder)) {
         this.#supervisor.reportProblem(this.#takenByAnother());
       }
       return placement;
@@ -147,6 +196,7 @@ export class KeptRegistration implements Registration {
   }
 
   #isOfSuccessor(holder: bigint): boolean {
+    if (this.#isOfReplacement(holder)) return true;
     if (holder === 0n || this.#generation !== this.#caller.sender.cluster.generation) return false;
     return !this.#lostLeases.some(({ id }) => id === holder);
   }
@@ -179,7 +229,17 @@ export class KeptRegistration implements Registration {
   async #end(): Promise<void> {
     this.#ready.reject(this.#supervisor.signal.reason);
     const leases = this.#lostLeases.concat(this.#lease ?? []);
-    await Promise.all(leases.map(async (lease) => lease.revoke()));
+    // In an outage this one may never have had the key. An earlier value must not come back, unless its `ready` is still pending.
+    const replaced = this.#isAccepted ? this.#earlier.filter((earlier) => earlier.#isReady) : [];
+    const closed = Promise.all(replaced.map(async (earlier) => earlier.#closeAsReplaced()));
+    try {
+      await Promise.all(leases.map(async (lease) => lease.revoke()));
+    } finally {
+      await closed;
+      const others = this.#ofSameKey.filter((each) => each !== this);
+      if (others.length > 0) this.#open.set(this.#wholeKey, others);
+      else this.#open.delete(this.#wholeKey);
+    }
   }
 
   #takenByAnother(): QuorateError {
