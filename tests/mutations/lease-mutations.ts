@@ -3,6 +3,7 @@ import { type Mutation, simulate, tests } from './mutation.ts';
 
 const replica = 'packages/replica/src';
 const leases = `${replica}/leases`;
+const caller = 'packages/client/src/calls/caller.ts';
 const kv = 'packages/kv/src';
 const leaseTests = `${leases}/*.test.ts`;
 const kvTests = [
@@ -292,5 +293,14 @@ export const leaseMutations: readonly Mutation[] = [
       },
     ],
     detectors: [simulateOnly('lessors', 100, '--operations', '60')],
+  },
+  {
+    name: 'renewal-waits-behind-bulk-work',
+    fault: 'renewals share the slots of other calls, so a leader loses its term to its own import',
+    edits: [
+      { file: caller, find: 'this.#renewals.acquire(', replace: 'this.limiter.acquire(' },
+      { file: caller, find: 'this.#renewals.release(', replace: 'this.limiter.release(' },
+    ],
+    detectors: [simulateOnly('keys', 3, '--bulk')],
   },
 ];

@@ -14,6 +14,7 @@ export const features = [
   { name: 'balancer', flag: 'balancer', help: 'give clients one address, that of a load balancer' },
   { name: 'http', flag: 'http', help: 'read, write, watch and log in over the routes of /kv/' },
   { name: 'services', flag: 'services', help: 'transact, lead and register in a namespace' },
+  { name: 'bulk', flag: 'bulk', help: "fill a client's queue from inside its function of lead" },
   { name: 'slips', flag: 'slips', help: 'start members with missing, old and foreign volumes' },
 ] as const;
 
@@ -31,9 +32,12 @@ const slipsChance = 0.25;
 const httpChance = 0.3;
 /** Services need faults, too, and cost about as much as the other clients together. */
 const servicesChance = 0.15;
+/** Bulk work meets no faults, so its runs differ little. */
+const bulkChance = 0.04;
 
 /** The features share one probability, so that most runs stay cheap and some have nearly all of them. */
-export function drawFeatures(random: RandomStream): DrawnFeatures {
+export function drawFeatures(seed: number): DrawnFeatures {
+  const random = seededRandom(seed, 'plan.features');
   const density = random.pick([0, 0, 0.05, 0.1, 0.1, 0.6]);
   const memberLimits = random.chance(density);
   return {
@@ -46,6 +50,7 @@ export function drawFeatures(random: RandomStream): DrawnFeatures {
     slips: random.chance(slipsChance),
     http: random.chance(httpChance),
     services: random.chance(servicesChance),
+    bulk: seededRandom(seed, 'plan.bulk').chance(bulkChance),
   };
 }
 
@@ -62,6 +67,7 @@ export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: 
   if (chosen.services === true) {
     plan = { ...plan, services: true, quotaBytes: plan.quotaBytes && plan.quotaBytes + 6000 };
   }
+  if (chosen.bulk === true) plan = { ...plan, bulk: true };
   // The keys of the undos need room.
   if (chosen.backup === true) plan = { ...plan, quotaBytes: plan.quotaBytes && plan.quotaBytes + 1500 };
   if (chosen.ballast === true && plan.progress === undefined) plan = withBallast(stream('ballast'), plan);

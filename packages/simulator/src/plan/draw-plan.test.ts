@@ -21,12 +21,12 @@ test('the fixed seeds draw everything between them', () => {
   const drawn = fixedSeeds.map((seed) => traitsOf(drawPlan(seed, {})));
   const names = features
     .map(({ name }) => name)
-    .filter((name) => !['balancer', 'slips', 'http', 'services'].includes(name));
+    .filter((name) => !['balancer', 'slips', 'http', 'services', 'bulk'].includes(name));
   const alone = [
     ['vanilla', 'pipelined', 'nilext', 'read-index', 'lease', 'memory', 'durable-memory', 'sqlite', 'lmdb'],
     ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 2', 'version 3'],
     [...scheduledFaultKinds, ...illnessKinds, 'mode', 'raise'],
-    ['hidden members', 'followed members', 'overload', 'wandering links'],
+    ['hidden members', 'followed members', 'overload', 'wandering links', 'bulk'],
     [
       ...slipKinds,
       'restore-each',

@@ -92,8 +92,7 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
   const distant = isFree ? drawDistantClients(seededRandom(seed, 'plan.distance')) : null;
   if (distant !== null) return withDistantClients(drawPlan(seed, quietChoices), distant);
   const { faults, allFaults, drop, durationMs } = choices;
-  const chosen =
-    faults === undefined ? { ...drawFeatures(seededRandom(seed, 'plan.features')), ...choices } : choices;
+  const chosen = faults === undefined ? { ...drawFeatures(seed), ...choices } : choices;
   const plan = drawSwarmPlan(seed, chosen);
   const areFaultsFree = [faults, allFaults, drop, durationMs].every((choice) => choice === undefined);
   const drawn = areFaultsFree ? drawLastingFault(seededRandom(seed, 'plan.lasting'), plan) : plan;

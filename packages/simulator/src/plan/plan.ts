@@ -275,6 +275,8 @@ export type RunPlan = ClusterPlan & {
   readonly counters?: number | undefined;
   /** Whether programs use `transact`, `lead` and `register` in a namespace. Default: none does. */
   readonly services?: true | undefined;
+  /** Whether a function of `lead` does bulk work, in a cluster of its own. Default: none does. */
+  readonly bulk?: true | undefined;
   /** Whether programs use the routes of `/kv/`. Default: none does. */
   readonly http?: true | undefined;
   /** Default: the live data fits into the quota. */

@@ -27,6 +27,7 @@ import { LeaseEnds } from '../checkers/lease-ends.ts';
 import { type AccessFigures, AccessWorkload } from './access-workload.ts';
 import { ApplicationWorkload } from './application-workload.ts';
 import { BallastWorkload } from './ballast-workload.ts';
+import { runBulkLeader } from './bulk-leader.ts';
 import { Checkers } from './checkers.ts';
 import { CounterWorkload } from './counter-workload.ts';
 import { EngineHosts } from './engine-hosts.ts';
@@ -214,6 +215,8 @@ class Run {
   async execute(): Promise<void> {
     await this.#makeSlips();
     await this.#undergoDowntime();
+    const loss = this.#plan.bulk === true ? await runBulkLeader(this.#plan, this.#trace) : null;
+    if (loss !== null) this.#report(loss);
     if (this.#violation !== null) return;
     this.#cluster.startAll();
     this.#upgrades.start();
