@@ -6,7 +6,7 @@ import { Login, type UserOptions } from './sessions/login.ts';
 import type { NetworkSettings } from './transport/network-settings.ts';
 import { OptionNames } from './options/option-names.ts';
 import { describeArgument, QuorateError } from './quorate-error.ts';
-import { TlsConnector, type TlsOptions } from './transport/tls-connector.ts';
+import { type PemSource, TlsConnector, type TlsOptions } from './transport/tls-connector.ts';
 
 /** The options of a client. Durations are in milliseconds. */
 export type QuorateClientOptions = {
@@ -22,7 +22,7 @@ export type QuorateClientOptions = {
    */
   readonly followMembers?: boolean;
   /** For connections by TLS: to endpoints with `https`, and to those without a scheme if this option is given. */
-  readonly tls?: TlsOptions;
+  readonly tls?: TlsOptions<PemSource>;
   /**
    * Log in as this user. If the cluster wants no logins, the client goes on without. Use TLS, too, or others can read the
    * password on its way.

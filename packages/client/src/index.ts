@@ -79,7 +79,7 @@ export type { Transaction, TransactionResult } from './keys/transaction.ts';
 export type { TxRangeOptions } from './transact/attempt.ts';
 export type { TransactOptions } from './transact/transaction-run.ts';
 export type { Tx, TxPutOptions } from './transact/tx.ts';
-export type { TlsOptions } from './transport/tls-connector.ts';
+export type { PemSource, TlsOptions } from './transport/tls-connector.ts';
 export type { TransportFailure } from './transport/transport-failure.ts';
 export type { Users } from './administration/users.ts';
 export { Watch, type WatchOptions } from './keys/watch/watch.ts';

@@ -1,4 +1,4 @@
-import type { TlsOptions, UserOptions } from '@quorate/client';
+import type { PemSource, TlsOptions, UserOptions } from '@quorate/client';
 import type { Logger } from '@quorate/server';
 
 /** A logger whose methods take the message first, such as `console`. */
@@ -71,7 +71,7 @@ export type OpenMemberOptions = {
    * How `client` connects to the `https` client URLs of the other members, which it does only for one-round-trip writes.
    * Default: it uses `clusterSecret`, or else trusts the CAs that Node.js knows, and has no certificate.
    */
-  readonly clientTls?: TlsOptions;
+  readonly clientTls?: TlsOptions<PemSource>;
   /** Other options of `quorate serve` by name, such as `{ 'snapshot-count': 5_000 }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /**

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createPrivateKey } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer as createPlainServer, type AddressInfo, type Server } from 'node:net';
@@ -162,4 +163,27 @@ test('a damaged CA is reported, and does not hide those after it', () => {
     code: 'invalid-argument',
     message: /the certificate in line 1 is damaged/,
   });
+});
+
+test('certificates and keys may be bytes and arrays, as in Node.js', async (context) => {
+  const { endpoint } = await serveByTls(context, member, { ca, requestCert: true, rejectUnauthorized: true });
+  const [cert, key, passphrase] = [Buffer.from(user.certificate), Buffer.from(user.key), 'secret'];
+  const pem = createPrivateKey(key).export({
+    type: 'pkcs8',
+    format: 'pem',
+    cipher: 'aes-128-cbc',
+    passphrase,
+  });
+  for (const tls of [
+    { ca: Buffer.from(ca), cert, key },
+    { ca: [stranger.certificate, new TextEncoder().encode(ca)], cert: [cert], key: [key] },
+    { ca, cert, key: [{ pem, passphrase }] },
+  ]) {
+    assert.equal(await connect(context, { endpoints: endpoint, tls }).get('a'), null);
+  }
+  for (const wrong of [[], [undefined], 5, Promise.resolve(ca), Buffer.from('no PEM')]) {
+    assert.throws(() => new QuorateClient({ endpoints: endpoint, tls: { ca: wrong as never } }), {
+      code: 'invalid-argument',
+    });
+  }
 });

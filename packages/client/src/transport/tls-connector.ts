@@ -9,21 +9,37 @@ import {
   pemBlocks,
   pemText,
 } from '@quorate/protocol/internal';
-import { messageOf } from '@quorate/protocol/internal/realms';
+import { isBytes, messageOf, tagOf } from '@quorate/protocol/internal/realms';
 import type { Endpoint } from './endpoint.ts';
+import { isGiven } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
+
+/** PEM text, its bytes, or the path of a file. As in Node.js, an array gives several, and a key in it may have a passphrase. */
+export type PemSource =
+  | string
+  | Uint8Array
+  | readonly (
+      | string
+      | Uint8Array
+      | { readonly pem: string | Uint8Array; readonly passphrase?: string | undefined }
+    )[];
+
+/** One element of a `PemSource`. */
+type Part = { readonly pem: string | Uint8Array; readonly passphrase?: string | undefined };
 
 /**
  * How connections by TLS know the members, and how members know the client. Certificates and keys are PEM: either the
  * text itself, or the path of a file. Files are read again for each new connection, so that renewed certificates need no
  * restart. If they cannot be read then, the last contents that could be used stay in use.
+ *
+ * A client takes `TlsOptions<PemSource>`, which also allows a `Buffer` and an array.
  */
-export type TlsOptions = {
+export type TlsOptions<Source extends PemSource = string> = {
   /** The authorities whose certificates are accepted. Default: those that Node.js knows. */
-  readonly ca?: string;
+  readonly ca?: Source;
   /** The certificate of the client, if the members want one. It needs `key`. */
-  readonly cert?: string;
-  readonly key?: string;
+  readonly cert?: Source;
+  readonly key?: Source;
   /** The name in the certificates of members. Default: the host of the endpoint. */
   readonly serverName?: string;
   /** Accept every certificate. Whoever can redirect the connection can then read and change everything. */
@@ -32,25 +48,25 @@ export type TlsOptions = {
 
 /** Opens connections by TLS 1.2 or newer. */
 export class TlsConnector {
-  readonly #options: TlsOptions;
+  readonly #options: TlsOptions<PemSource>;
   #context: SecureContext | null = null;
 
   /** Throws `invalid-argument` if a certificate or a key was given that cannot be used. */
-  constructor(options: TlsOptions = {}) {
+  constructor(options: TlsOptions<PemSource> = {}) {
     this.#options = options;
     const { ca, cert, key } = options;
-    if ((cert === undefined) !== (key === undefined)) {
+    if (isGiven(cert) !== isGiven(key)) {
       throw new QuorateError(
         'invalid-argument',
         'the certificate and the key of the client must be given together',
       );
     }
-    if (ca !== undefined || cert !== undefined) this.#context = this.#load();
+    if (isGiven(ca) || isGiven(cert)) this.#context = this.#load();
   }
 
   /** Whether members can know the client by a certificate. */
   get hasCertificate(): boolean {
-    return this.#options.cert !== undefined;
+    return isGiven(this.#options.cert);
   }
 
   connect({ host, ip = host, port }: Endpoint): Socket {
@@ -85,9 +101,9 @@ export class TlsConnector {
   #load(): SecureContext {
     const { ca, cert, key } = this.#options;
     const material = {
-      ...(ca === undefined ? {} : { ca: readAuthorities(ca) }),
-      ...(cert === undefined ? {} : { cert: pemText(read('the certificate of the client', cert)) }),
-      ...(key === undefined ? {} : { key: pemText(read('the key of the client', key, true)) }),
+      ...(isGiven(ca) && { ca: oneOrAll(partsOf('ca', ca).map(readAuthorities)) }),
+      ...(isGiven(cert) && { cert: oneOrAll(partsOf('cert', cert).map(readChain)) }),
+      ...(isGiven(key) && { key: oneOrAll(partsOf('key', key).map(readKey)) }),
     };
     try {
       return tls().createSecureContext({ ...material, minVersion: 'TLSv1.2' });
@@ -105,8 +121,38 @@ export class TlsConnector {
   }
 }
 
+/** Throws `invalid-argument` for anything but a `PemSource`. The message leaves the value out, which may be a key. */
+function partsOf(option: string, source: PemSource): Part[] {
+  const refusal = (got: string): QuorateError =>
+    new QuorateError(
+      'invalid-argument',
+      `tls.${option} must be PEM text, a Buffer with it, the path of a file, or an array of these; got ${got}`,
+    );
+  const parts = [source].flat();
+  if (parts.length === 0) throw refusal('an empty array');
+  return parts.map((part) => {
+    if (typeof part === 'string' || isBytes(part)) return { pem: part };
+    if (isGiven(part) && (typeof part.pem === 'string' || isBytes(part.pem))) return part;
+    throw refusal(tagOf(part));
+  });
+}
+
+/** Not every runtime takes arrays. */
+function oneOrAll<Item>(items: (string | Item)[]): string | (string | Item)[] {
+  return items.length === 1 && typeof items[0] === 'string' ? items[0] : items;
+}
+
+function readChain({ pem }: Part): string {
+  return pemText(read('the certificate of the client', pem));
+}
+
+function readKey({ pem, passphrase }: Part): string | { pem: string; passphrase: string } {
+  const text = pemText(read('the key of the client', pem, true));
+  return passphrase === undefined ? text : { pem: text, passphrase };
+}
+
 /** Parses each certificate, because OpenSSL stops at a damaged one without an error. */
-function readAuthorities(source: string): string {
+function readAuthorities({ pem: source }: Part): string {
   const title = 'the certificate of the authority';
   const { X509Certificate } = process.getBuiltinModule('node:crypto');
   const blocks = certificateBlocks(read(title, source));
@@ -121,24 +167,25 @@ function readAuthorities(source: string): string {
   return pemText(blocks);
 }
 
-function read(title: string, source: string, isSecret = false): readonly PemBlock[] {
+function read(title: string, source: Part['pem'], isSecret = false): readonly PemBlock[] {
+  const path = pathOf(source);
   try {
-    const blocks = pemBlocks(isPemText(source) ? source : readBytes(title, source, isSecret));
+    const blocks = pemBlocks(path === null ? source : readBytes(title, path, isSecret));
     if (blocks.length > 0) return blocks;
   } catch (error) {
     throw error instanceof PemError ? notValid(title, source, error.message) : error;
   }
-  const name = isPemText(source) ? 'it' : source;
-  throw new QuorateError('invalid-argument', `${title} is not valid: ${name} has no PEM text`);
+  throw new QuorateError('invalid-argument', `${title} is not valid: ${path ?? 'it'} has no PEM text`);
 }
 
-/** A program that reads a UTF-16 file as UTF-8 gets zeros between the letters. */
-function isPemText(source: string): boolean {
-  return source.replaceAll('\0', '').includes('-----BEGIN ');
+/** Null if the source is the content itself. A program that reads a UTF-16 file as UTF-8 gets zeros between the letters. */
+function pathOf(source: Part['pem']): string | null {
+  return isBytes(source) || source.replaceAll('\0', '').includes('-----BEGIN ') ? null : source;
 }
 
-function notValid(title: string, source: string, reason: string): QuorateError {
-  const origin = isPemText(source) ? '' : ` in ${source}`;
+function notValid(title: string, source: Part['pem'], reason: string): QuorateError {
+  const path = pathOf(source);
+  const origin = path === null ? '' : ` in ${path}`;
   return new QuorateError('invalid-argument', `${title}${origin} is not valid: ${reason}`);
 }
 
