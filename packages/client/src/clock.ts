@@ -23,6 +23,15 @@ export function defer(clock: Clock & { defer?(callback: () => void): void }, cal
   else clock.defer(callback);
 }
 
+/** Sets the timer of a pause before a retry. The test cluster's clock has `setRetryTimer`, because its time must pass meanwhile. */
+export function setRetryTimer(
+  clock: Clock & { setRetryTimer?: Clock['setTimer'] },
+  delayMs: number,
+  callback: () => void,
+): () => void {
+  return clock.setRetryTimer?.(delayMs, callback) ?? clock.setTimer(delayMs, callback);
+}
+
 /** Returns a number in [0, 1), for jitter. Tests use fixed numbers. */
 export type Random = () => number;
 

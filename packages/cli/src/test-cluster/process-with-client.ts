@@ -76,7 +76,7 @@ export class ProcessWithClient implements TestMember {
     const { seed, time, cluster } = this.#world;
     const { name } = this.host;
     const skew = { rate: 1, leapMs: 0, wallOffsetMs: 0 };
-    const clock = new ProcessClock(new SimulatedClock(time.kernel, life, skew));
+    const clock = new ProcessClock(new SimulatedClock(time.kernel, life, skew), time);
     const random = seededRandom(seed, `client.${name}.${this.#starts}`);
     const site = {
       name,

@@ -1,11 +1,15 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { channel } from 'node:diagnostics_channel';
 import { setImmediate } from 'node:timers';
+import type { BackgroundMessage } from '@quorate/client';
 import { Kernel } from '@quorate/simulator/cluster';
 
 /** Time passes by itself for this long after the test has last done something with the cluster. */
 const unattendedMaxMs = 30 * 60 * 1000;
 /** After this many events, Node.js can turn to timers and I/O of the real world. */
 const burstEvents = 256;
+
+const backgroundChannel = channel('quorate:background');
 
 /**
  * Lets simulated time pass while the code of the test waits.
@@ -20,6 +24,8 @@ export class SimulatedTime {
   readonly #outside = AsyncLocalStorage.snapshot();
   /** Called when time has stopped because nothing came of waiting. */
   readonly #onStandstill: (waitedMs: number) => void;
+  /** True in the work that a client does by itself, such as the renewals of a lease. */
+  readonly #inBackground = new AsyncLocalStorage<boolean>();
   #untilUs = 0;
   /** How many calls and others wait for something to happen. */
   #waiting = 0;
@@ -29,6 +35,12 @@ export class SimulatedTime {
   constructor(isAutomatic: boolean, onStandstill: (waitedMs: number) => void) {
     this.#isAutomatic = isAutomatic;
     this.#onStandstill = onStandstill;
+    if (isAutomatic) return;
+    // A call waits for its login, although that serves other calls, too.
+    backgroundChannel.bindStore(
+      this.#inBackground,
+      (message) => (message as BackgroundMessage).name !== 'login' || this.#inBackground.getStore() === true,
+    );
   }
 
   /** Resolves after `ms`. */
@@ -53,6 +65,19 @@ export class SimulatedTime {
     }
   }
 
+  /**
+   * Lets time pass while a call pauses for `ms`, or until the result is called. Pauses of background work do not count, because
+   * they go on for as long as an outage lasts.
+   */
+  passPause(ms: number): () => void {
+    if (this.#isAutomatic || this.#inBackground.getStore() === true) return () => undefined;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    // The timer of the pause itself never fires if its process is killed.
+    this.kernel.schedule(Math.ceil(ms * 1000), resolve);
+    void this.during(promise);
+    return resolve;
+  }
+
   /** Must be called when the test does something with the cluster that takes `ms`. */
   attend(ms = 0): void {
     const untilUs = this.kernel.nowUs + (ms + unattendedMaxMs) * 1000;
@@ -63,6 +88,8 @@ export class SimulatedTime {
   /** Ends time. What waits for it never happens. */
   stop(): void {
     this.#isStopped = true;
+    backgroundChannel.unbindStore(this.#inBackground);
+    this.#inBackground.disable();
   }
 
   get #mayPass(): boolean {

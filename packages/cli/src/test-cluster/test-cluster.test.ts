@@ -257,6 +257,20 @@ describe('a test cluster', () => {
     await cluster.until(() => waiting);
   });
 
+  test('passes on demand while a call pauses, but not while background work does', async () => {
+    await using cluster = await openTestCluster({ members: 1, time: 'on-demand' });
+    const { client } = cluster.startProcess('worker');
+    await Promise.all(['a', 'b', 'c'].map(async (key) => client.put(key, '1')));
+    await client.register('worker', 'here', { onError: () => undefined });
+    cluster.kill('n1');
+    await assert.rejects(client.get('a'), { code: 'unavailable' });
+    // An attempt to connect may still be under way.
+    await pause(20);
+    const nowMs = cluster.clock.nowMs();
+    await pause(20);
+    assert.equal(cluster.clock.nowMs(), nowMs);
+  });
+
   test('knows logins', async () => {
     await using cluster = await openTestCluster({ members: 1 });
     await cluster.client.users.add('root', { password: 'secret' });

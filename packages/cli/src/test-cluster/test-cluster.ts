@@ -11,7 +11,7 @@ export type TestClusterOptions = {
    *
    * - `automatic`: whenever all code waits, as fast as the computer can. So the test can await anything that the cluster
    *   will do. Default.
-   * - `on-demand`: only during `advance` and `until`, and while a call waits for its answer. For tests that also wait for
+   * - `on-demand`: only during `advance` and `until`, and while a call waits for its answer or its retry. For tests that also wait for
    *   the real world, such as an HTTP request, during which an automatic clock would run far ahead. It stands still
    *   while the test awaits a lock that somebody else has: use `await cluster.until(() => waiting)` for such a promise.
    */

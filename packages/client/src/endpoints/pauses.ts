@@ -1,4 +1,5 @@
 import { backoffDelayMs } from '../backoff.ts';
+import { setRetryTimer } from '../clock.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
 import type { Settings } from '../client-options.ts';
 
@@ -37,7 +38,8 @@ export class Pauses {
         this.#ends.delete(end);
         resolve();
       };
-      const cancelTimer = this.#settings.clock.setTimer(delayMs, end);
+      const { clock } = this.#settings;
+      const cancelTimer = isBackoff ? setRetryTimer(clock, delayMs, end) : clock.setTimer(delayMs, end);
       for (const signal of signals) signal?.addEventListener('abort', end);
       this.#ends.set(end, isBackoff);
     });
