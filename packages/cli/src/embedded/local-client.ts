@@ -15,6 +15,7 @@ import type { IncomingCall, RunningServer } from '@quorate/server';
 import { CallSignal } from './call-signal.ts';
 import { failureOf, noAnswer } from './local-failure.ts';
 import { LocalStream } from './local-stream.ts';
+import { cutoffs } from './majority-cutoff.ts';
 import type { Trouble } from './member-trouble.ts';
 
 /** A member in this process, as its client sees it. */
@@ -66,7 +67,12 @@ export class LocalConnection implements Connection, OperationConnection {
     // A connection within the process never fails.
   }
 
-  async unary(attempt: UnaryAttempt): Promise<UnaryResult> {
+  unary(attempt: UnaryAttempt): Promise<UnaryResult> {
+    const request = this.#ask(attempt);
+    return cutoffs.getStore()?.limitRequest(request) ?? request;
+  }
+
+  async #ask(attempt: UnaryAttempt): Promise<UnaryResult> {
     const { path, operation } = attempt;
     // A read needs no entry, and the member confirms all reads of a turn together, so it is quicker alone.
     if (operation === null || path === kvService.methods.range.path) return this.askAlone(attempt);

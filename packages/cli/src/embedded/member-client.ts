@@ -1,13 +1,16 @@
 import {
+  type Candidacy,
   type Leader,
   QuorateClient,
   QuorateError,
+  type Registration,
   type Watch,
   networkConnector,
   parseEndpoint,
 } from '@quorate/client';
 import { messageLimits } from '../message-limits.ts';
 import { LocalConnection, type LocalMember } from './local-client.ts';
+import { MajorityCutoff } from './majority-cutoff.ts';
 import type { OpenMemberOptions } from './member-options.ts';
 
 const localAddress = 'this-process:1';
@@ -23,6 +26,7 @@ export type MemberClientOptions = Pick<OpenMemberOptions, 'user' | 'clientTls'> 
  * others. Only one-round-trip writes also go to the other members. Its errors say why the member cannot serve, and its loops end without an error when it is closed.
  */
 export class MemberClient extends QuorateClient {
+  readonly #member: LocalMember;
   #isClosed = false;
 
   constructor(member: LocalMember, { user, clientTls, clientUrls, peerUrls }: MemberClientOptions) {
@@ -46,10 +50,19 @@ export class MemberClient extends QuorateClient {
           ? new LocalConnection(member, credentials)
           : overNetwork(endpoint, credentials),
     });
+    this.#member = member;
+  }
+
+  override async lead(...parameters: Parameters<QuorateClient['lead']>): Promise<Candidacy> {
+    return lead(this, this.#member, parameters);
+  }
+
+  override async register(...parameters: Parameters<QuorateClient['register']>): Promise<Registration> {
+    return register(this, this.#member, parameters);
   }
 
   override namespace(...parameters: Parameters<QuorateClient['namespace']>): QuorateClient {
-    return withQuietEnds(super.namespace(...parameters), () => this.#isClosed);
+    return withQuietEnds(super.namespace(...parameters), this.#member, () => this.#isClosed);
   }
 
   override watch(...parameters: Parameters<QuorateClient['watch']>): Watch {
@@ -67,13 +80,19 @@ export class MemberClient extends QuorateClient {
   }
 }
 
-/** Lets the loops of a namespace end like those of the member's client. */
-function withQuietEnds(client: QuorateClient, isParentClosed: () => boolean): QuorateClient {
+/** Lets the loops, candidacies and registrations of a namespace end like those of the member's client. */
+function withQuietEnds(
+  client: QuorateClient,
+  member: LocalMember,
+  isParentClosed: () => boolean,
+): QuorateClient {
   const plain = QuorateClient.prototype;
   let wasClosed = false;
   const isClosed = (): boolean => wasClosed || isParentClosed();
-  const methods: Pick<QuorateClient, 'namespace' | 'watch' | 'observe' | 'close'> = {
-    namespace: (...parameters) => withQuietEnds(plain.namespace.apply(client, parameters), isClosed),
+  const methods: Pick<QuorateClient, 'namespace' | 'lead' | 'register' | 'watch' | 'observe' | 'close'> = {
+    namespace: (...parameters) => withQuietEnds(plain.namespace.apply(client, parameters), member, isClosed),
+    lead: async (...parameters) => lead(client, member, parameters),
+    register: async (...parameters) => register(client, member, parameters),
     watch: (...parameters) => plain.watch.apply(client, parameters).endWithClient(),
     observe: (...parameters) => {
       const leaders = plain.observe.apply(client, parameters);
@@ -85,6 +104,26 @@ function withQuietEnds(client: QuorateClient, isParentClosed: () => boolean): Qu
     },
   };
   return Object.assign(client, methods);
+}
+
+async function lead(
+  client: QuorateClient,
+  member: LocalMember,
+  [name, work, ...rest]: Parameters<QuorateClient['lead']>,
+): Promise<Candidacy> {
+  const cutoff = new MajorityCutoff(member, rest[0]?.onError);
+  return cutoff.limitClose(
+    await QuorateClient.prototype.lead.call(client, name, cutoff.track(work), ...rest),
+  );
+}
+
+async function register(
+  client: QuorateClient,
+  member: LocalMember,
+  parameters: Parameters<QuorateClient['register']>,
+): Promise<Registration> {
+  const cutoff = new MajorityCutoff(member, parameters[2]?.onError);
+  return cutoff.limitClose(await QuorateClient.prototype.register.apply(client, parameters));
 }
 
 async function* untilClosed(leaders: AsyncIterable<Leader>): AsyncGenerator<Leader, void, undefined> {

@@ -5,7 +5,7 @@ import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { OptionWords } from './option-words.ts';
 
 /** Why a member cannot serve: words that follow its name, and advice. */
-export type Trouble = { readonly cause: string; readonly hint: string };
+export type Trouble = { readonly cause: string; readonly hint: string; readonly lacksMajority?: true };
 
 type Server = Pick<RunningServer, 'status' | 'peers'>;
 type Addresses = Pick<ServerConfiguration, 'initialCluster' | 'initialAdvertisePeerUrls' | 'listenPeerUrls'>;
@@ -38,8 +38,8 @@ export function findTrouble(server: Server, addresses: Addresses, words: OptionW
     const cause = `cannot reach a majority of its cluster: no connection to ${list}`;
     const misplaced = findMisplacement(server, addresses);
     return misplaced === null
-      ? { cause, hint: majorityHint }
-      : { ...misplaced, cause: `${cause}; ${misplaced.cause}` };
+      ? { cause, hint: majorityHint, lacksMajority: true }
+      : { ...misplaced, cause: `${cause}; ${misplaced.cause}`, lacksMajority: true };
   }
   const others = away.length === 0 ? '' : `; it has no connection to ${list}`;
   if (!hasVote) {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdir, mkdtemp, readdir, rename, rm, symlink, unlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -230,4 +231,31 @@ test('its client learns the history id, which outlasts a restart', async (contex
   const first = await historyIdOf(await open('a'));
   assert.notEqual(first, undefined);
   assert.equal(await historyIdOf(await open('a')), first);
+});
+
+test("without a majority, close awaits the leader's function, but not the cluster", async (context) => {
+  const { members, open } = await setUp(context);
+  const [a, b] = await Promise.all([open('a', { members }), open('b', { members })]);
+  await a.ready;
+  const errors: unknown[] = [];
+  const options = { ttlSeconds: 3_600, onError: (error: unknown) => void errors.push(error) };
+  const registration = await a.client.namespace('app/').register('a', 'here', options);
+  const leading = Promise.withResolvers<void>();
+  let hasCleanedUp = false;
+  const candidacy = await a.client.lead(
+    'e',
+    async ({ signal }) => {
+      leading.resolve();
+      await once(signal, 'abort');
+      await assert.rejects(a.client.get('key', { timeoutMs: 3_600_000 }), { code: 'cancelled' });
+      await sleep(250);
+      hasCleanedUp = true;
+    },
+    options,
+  );
+  await Promise.all([leading.promise, registration.ready]);
+  await b.close();
+  await Promise.all([candidacy.close(), registration.close()]);
+  assert.ok(hasCleanedUp);
+  assert.equal(errors.filter((error) => /did not wait .* majority/.test(String(error))).length, 2);
 });

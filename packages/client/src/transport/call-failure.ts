@@ -125,6 +125,8 @@ const codeOfMessage: ReadonlyMap<string, QuorateErrorCode> = new Map([
   ['request timed out, possibly due to previous leader failure', 'deadline-exceeded'],
   ['request timed out, possibly due to connection lost', 'deadline-exceeded'],
   ['request timed out, waiting for the applied index took too long', 'deadline-exceeded'],
+  // Only an embedded member says this, to its own client.
+  ['the candidacy was closed while the member had no majority', 'cancelled'],
 ]);
 
 /** The message of a server that refused a request because of overload, before the request had any effect. */
