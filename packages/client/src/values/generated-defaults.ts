@@ -20,14 +20,9 @@ const misfit = [{}];
  * Adds the defaults to an input that each read would generate anew, such as an id or the time of creation. Constant defaults stay
  * out, so that a later schema can change them. So do fields that the schema computes whatever the input has in their place.
  *
- * `output` is the JSON of what the schema has made of `given`, in a run that began at `startedAtMs`.
+ * `output` is the JSON of what the schema has made of `given`.
  */
-export async function completeDefaults(
-  given: unknown,
-  output: unknown,
-  startedAtMs: number,
-  trial: Trial,
-): Promise<Completion> {
+export async function completeDefaults(given: unknown, output: unknown, trial: Trial): Promise<Completion> {
   const filled = differences(given, output).filter(
     (path) =>
       path.length > 0 &&
@@ -36,6 +31,8 @@ export async function completeDefaults(
       fieldAt(output, path) !== undefined,
   );
   if (filled.length === 0) return null;
+  // A schema's defaults read this clock, and not the client's.
+  const startedAtMs = Date.now();
   const { output: second } = await trial(given);
   if (second === undefined) return null;
   // Two runs often see the same time, so a default from the clock is recognized by its value: from today's date to an expiry.
@@ -64,7 +61,7 @@ export async function completeDefaults(
   // Any time but the present may be a constant, which is no reason to refuse a write.
   const isRefused = among(completed.refused);
   const unstorable =
-    lost.find((path) => isRefused(path) && hasTime(fieldAt(output, path), startedAtMs, Date.now())) ??
+    lost.find((path) => isRefused(path) && hasTime(fieldAt(second, path), startedAtMs, Date.now())) ??
     lost.find((path) => !isTime(path));
   return unstorable === undefined ? null : { unstorable };
 }

@@ -73,8 +73,6 @@ export class JsonCodec<Input, Output> {
     }
     if (text === undefined)
       throw invalid(key, 'new', `cannot be written as JSON: its type is ${typeof input}`).error;
-    // A schema's defaults read this clock, and not the client's.
-    const startedAtMs = Date.now();
     const value = valueOf(await this.#parse(key, 'new', text));
     const nextText = this.#schema === undefined ? text : outputText(value);
     if (nextText === text) return { text, value };
@@ -86,7 +84,7 @@ export class JsonCodec<Input, Output> {
       const path = await findRepeatedTransform({ stored, read, given, next }, trial);
       if (path !== undefined) throw transformedTwice(key, path);
     }
-    const completion = await completeDefaults(given, next, startedAtMs, trial);
+    const completion = await completeDefaults(given, next, trial);
     if (completion === null) return { text, value };
     if ('unstorable' in completion) throw unstorableDefault(key, completion.unstorable);
     return { text: JSON.stringify(completion.input), value };
