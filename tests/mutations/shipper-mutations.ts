@@ -74,7 +74,7 @@ export const shipperMutations: readonly Mutation[] = [
   mutation(
     'backup-ignores-history-ids',
     'a chain with another history id is continued',
-    ['chain-histories', 'record.historyId !== ownId', 'false'],
+    ['chain-histories', 'historyId !== ownId', 'false'],
     tests(`${folder}/chain-histories.test.ts`),
   ),
   mutation('backup-mixes-keys', 'a chain is continued with another key', [
