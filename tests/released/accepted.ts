@@ -73,6 +73,22 @@ function exportNote(release: string, replace: string): AcceptedDifference {
 /** The changes of behaviour come first, then the wrong results, and then the details that are no promise. */
 export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
+    releases: ['0.2.0', '0.3.0', '0.4.0'],
+    file: 'transport/tls-connector.test.ts',
+    kind: 'changed-behaviour',
+    reason:
+      'A server that ends every connection without a word, with TLS and without, is `unavailable` and no longer `tls-mismatch`. ' +
+      'That is a proxy without a member, and the old code ended new watches. Real members and etcd still give `tls-mismatch`.',
+    tests: {
+      'the error says that only one side speaks TLS': [
+        {
+          replace: "secure.get('a'), { code: 'tls-mismatch' }",
+          with: "secure.get('a'), { code: answer() === '' ? 'unavailable' : 'tls-mismatch' }",
+        },
+      ],
+    },
+  },
+  {
     releases: ['0.4.0'],
     file: 'commands/export.test.ts',
     kind: 'changed-behaviour',

@@ -9,23 +9,35 @@ export type ConnectionProblem = { readonly reason: string; readonly code: Quorat
  * - `plain`: nothing has come yet over a connection without TLS.
  * - `handshake`: TLS has not begun yet.
  * - `secured`: TLS has begun, but the member has sent nothing.
+ * - `challenged`: like `secured`, and the server has asked for the client's certificate.
  * - `greeted`: the member has taken calls.
  */
-export type ConnectionStage = 'plain' | 'handshake' | 'secured' | 'greeted';
+export type ConnectionStage = 'plain' | 'handshake' | 'secured' | 'challenged' | 'greeted';
 
 const lost: ConnectionProblem = { reason: 'the connection was lost', code: 'unavailable' };
 
-const mismatch: ConnectionProblem = {
+/** Only `TlsProbe` can tell which of the two causes it is. */
+export const unexplainedEnd: ConnectionProblem = {
   reason:
     'it ended the connection at once, as members do if only one side speaks TLS, and proxies if their member is down',
+  code: 'unavailable',
+};
+
+export const speaksTls: ConnectionProblem = {
+  reason: 'it speaks TLS, and the client does not',
   code: 'tls-mismatch',
 };
+export const speaksNoTls: ConnectionProblem = { reason: 'it does not speak TLS', code: 'tls-mismatch' };
 
 /** What it means if the server ends a connection without a word. */
 const silentEnds: Readonly<Record<ConnectionStage, ConnectionProblem>> = {
-  plain: mismatch,
-  handshake: mismatch,
+  plain: unexplainedEnd,
+  handshake: unexplainedEnd,
   secured: {
+    reason: 'it ended the connection after the TLS handshake, as proxies do if their member is down',
+    code: 'unavailable',
+  },
+  challenged: {
     reason:
       'it ended the connection after the TLS handshake, as members do without a certificate that they trust',
     code: 'certificate-required',
@@ -73,8 +85,6 @@ export function explainEnd(error: NodeJS.ErrnoException | null, stage: Connectio
       code: 'certificate-required',
     };
   }
-  if (message.includes('wrong version number')) {
-    return { reason: 'it does not speak TLS', code: 'tls-mismatch' };
-  }
+  if (message.includes('wrong version number')) return speaksNoTls;
   return { reason: message === '' ? code : message, code: 'unavailable' };
 }

@@ -1,9 +1,15 @@
 import { connect, type Socket } from 'node:net';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
+import type { TLSSocket } from 'node:tls';
 import { ClientConnection, type ConnectionOwner } from '@quorate/grpc/client';
 import { operationsService } from '@quorate/protocol/internal';
 import { answerMarginMs } from './answer-margin.ts';
-import { type ConnectionProblem, type ConnectionStage, explainEnd } from './connection-problem.ts';
+import {
+  type ConnectionProblem,
+  type ConnectionStage,
+  explainEnd,
+  unexplainedEnd,
+} from './connection-problem.ts';
 import {
   type MessageStream,
   sessionKey,
@@ -18,6 +24,7 @@ import { NetworkStream } from './network-stream.ts';
 import type { NetworkSettings } from './network-settings.ts';
 import type { OperationConnection } from './operation-stream.ts';
 import { Operations } from './operations.ts';
+import { TlsProbe } from './tls-probe.ts';
 import { toFailure } from './transport-failure.ts';
 import { lateStatus } from './late-request.ts';
 
@@ -56,9 +63,18 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
   #isSettled = false;
   #stage: ConnectionStage;
   #isBusy = false;
+  readonly #endpoint: Endpoint;
+  #mayProbe: boolean;
+  #probe: TlsProbe | null = null;
+  #mismatch: ConnectionProblem | null = null;
 
-  /** Starts to connect. If the host name has several addresses, they are tried one after the other. */
-  constructor(endpoint: Endpoint, settings: NetworkSettings) {
+  /**
+   * Starts to connect. If the host name has several addresses, they are tried one after the other. `hasWorked` says that an
+   * earlier connection to the endpoint did, so that TLS is not in doubt.
+   */
+  constructor(endpoint: Endpoint, settings: NetworkSettings, hasWorked = false) {
+    this.#endpoint = endpoint;
+    this.#mayProbe = !hasWorked;
     this.#settings = settings;
     ({ promise: this.settled, resolve: this.#settle } = Promise.withResolvers<void>());
     ({ promise: this.lost, resolve: this.#lose } = Promise.withResolvers<void>());
@@ -67,7 +83,9 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
       ? settings.tls.connect(endpoint)
       : connect({ host: endpoint.ip ?? endpoint.host, port: endpoint.port });
     this.#socket.setNoDelay(true);
-    this.#socket.once('secureConnect', () => (this.#stage = 'secured'));
+    this.#socket.once('secureConnect', () => {
+      this.#stage = wasAskedForCertificate(this.#socket) ? 'challenged' : 'secured';
+    });
     this.#grpc = new ClientConnection(this.#socket, this, {
       scheme: endpoint.isSecure ? 'https' : 'http',
       authority: endpoint.address,
@@ -82,7 +100,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
 
   get state(): Http2State {
     if (this.#grpc.takesCalls) return 'ready';
-    return this.#isSettled || this.#grpc.isLost ? 'ended' : 'connecting';
+    return this.#isSettled || (this.#grpc.isLost && !this.#needsProbe) ? 'ended' : 'connecting';
   }
 
   get isDirect(): boolean {
@@ -96,7 +114,11 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
 
   /** Why there is no connection. */
   get problem(): ConnectionProblem {
-    return explainEnd(this.#grpc.error, this.#stage);
+    return this.#mismatch ?? explainEnd(this.#grpc.error, this.#stage);
+  }
+
+  get #needsProbe(): boolean {
+    return this.#mayProbe && this.problem === unexplainedEnd;
   }
 
   /** `fields` has the name and the value of each header in turn. */
@@ -152,6 +174,8 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
 
   /** Closes the connection. Its calls in flight fail. */
   destroy(): void {
+    this.#mayProbe = false;
+    this.#probe?.cancel();
     this.#grpc.destroy();
   }
 
@@ -174,6 +198,13 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     clearTimeout(this.#handshakeTimer);
     clearInterval(this.#pingTimer);
     clearTimeout(this.#answerTimer);
+    if (!this.#needsProbe) return this.#end(null);
+    this.#probe = new TlsProbe(this.#endpoint);
+    void this.#probe.mismatch.then((mismatch) => this.#end(mismatch));
+  }
+
+  #end(mismatch: ConnectionProblem | null): void {
+    this.#mismatch = mismatch;
     this.#isSettled = true;
     this.#settle();
     this.#lose();
@@ -188,6 +219,15 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
       this.#answerTimer = undefined;
     });
   }
+}
+
+/**
+ * A server lists its signature algorithms only in its request for a certificate (RFC 8446, section 4.3.2). Other runtimes than
+ * Node.js need not tell them, so there it may always have asked.
+ */
+function wasAskedForCertificate(socket: Socket): boolean {
+  if ('bun' in process.versions || 'deno' in process.versions) return true;
+  return socket.destroyed || (socket as TLSSocket).getSharedSigalgs().length > 0;
 }
 
 /** gRPC allows at most eight digits, followed by a unit. */

@@ -46,6 +46,7 @@ export class NetworkConnection implements Connection {
    */
   #failures = 0;
   #retryAtMs = 0;
+  #hasWorked = false;
   #closed = false;
 
   constructor(endpoint: Endpoint, settings: NetworkSettings) {
@@ -103,11 +104,12 @@ export class NetworkConnection implements Connection {
   }
 
   #open(): Http2Connection {
-    const http2 = new Http2Connection(this.#endpoint, this.#settings);
+    const http2 = new Http2Connection(this.#endpoint, this.#settings, this.#hasWorked);
     this.#newest = http2;
     this.#connections.add(http2);
     void http2.settled.then(() => {
       this.#failures = http2.state === 'ready' ? 0 : this.#failures + 1;
+      this.#hasWorked ||= this.#failures === 0;
       if (this.#failures === 0) return;
       const pauseMs = backoffDelayMs(this.#failures, reconnectPauses, this.#settings.random);
       this.#retryAtMs = performance.now() + pauseMs;

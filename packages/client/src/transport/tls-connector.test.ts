@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer as createPlainServer, type AddressInfo, type Server } from 'node:net';
+import { createServer as createPlainServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type TestContext } from 'node:test';
+import { createServer } from 'node:tls';
 import { inspect } from 'node:util';
 import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
 import { savedForms } from '@quorate/protocol/testing';
@@ -83,11 +84,15 @@ test('the error says that only one side speaks TLS', async (context) => {
   const { endpoint } = await serveByTls(context, member);
   const plain = connect(context, { endpoints: endpoint.replace('https', 'http') });
   await assert.rejects(plain.get('a'), { code: 'tls-mismatch' });
-  const answers = [(): string => 'HTTP/1.1 400 Bad Request\r\n\r\n', (): string => ''];
+  const answers = [
+    (): string => 'HTTP/1.1 400 Bad Request\r\n\r\n',
+    // Like etcd, this one answers only the preface of HTTP/2.
+    (bytes: Buffer): string => (bytes.includes('PRI *') ? '\0\0\0\x04\0\0\0\0\0' : ''),
+  ];
   for (const answer of answers) {
     const server = createPlainServer((socket) => {
       socket.on('error', () => undefined);
-      socket.once('data', () => socket.end(answer()));
+      socket.once('data', (bytes: Buffer) => socket.end(answer(bytes)));
     });
     const secure = connect(context, { endpoints: await listen(context, server), tls: { ca } });
     await assert.rejects(secure.get('a'), { code: 'tls-mismatch' });
@@ -163,6 +168,23 @@ test('a damaged CA is reported, and does not hide those after it', () => {
     code: 'invalid-argument',
     message: /the certificate in line 1 is damaged/,
   });
+});
+
+test('a proxy without a member is unavailable, with and without TLS', async (context) => {
+  const hangUp = (socket: Socket): void =>
+    void socket
+      .on('error', () => undefined)
+      .resume()
+      .end();
+  const passing = await listen(context, createPlainServer(hangUp));
+  const terminating = await listen(
+    context,
+    createServer({ cert: member.certificate, key: member.key }, hangUp),
+  );
+  for (const endpoints of [`http://${passing}`, `https://${passing}`, `https://${terminating}`]) {
+    const client = connect(context, { endpoints, ...(endpoints.startsWith('https') && { tls: { ca } }) });
+    await assert.rejects(client.get('a'), { code: 'unavailable', message: /TLS.* proxies/ });
+  }
 });
 
 test('certificates and keys may be bytes and arrays, as in Node.js', async (context) => {
