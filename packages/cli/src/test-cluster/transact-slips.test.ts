@@ -104,3 +104,13 @@ test('a put behind an update does not time out for the turn of another', async (
   await Promise.all([client.values('').update('n', (n) => n + 1, limit), client.put('n', '10', limit), slow]);
   assert.equal((await client.get('n')).text(), '11');
 });
+
+test('time on demand passes during the pause after a conflict', async () => {
+  await using cluster = await openTestCluster({ members: 1, time: 'on-demand' });
+  const { client } = cluster;
+  const create = async (tx) => {
+    if ((await tx.get('n')) === null) await client.put('n', '5');
+    return tx.increment('n');
+  };
+  assert.equal(await client.transact(create), 6);
+});

@@ -120,7 +120,10 @@ export class TransactionRun {
       if (isLast || this.#update?.entry.names.length === 0) throw await this.#conflict(attempt, number);
       if (turn.isQueued) state = await turn.reach(attempt.reads.keys, this.#call, () => this.#keepsWaiting());
       if (state === null)
-        await sender.pauses.wait(backoffDelayMs(number, conflictBackoff, settings.random), this.#call.signal);
+        await sender.pauses.backOff(
+          backoffDelayMs(number, conflictBackoff, settings.random),
+          this.#call.signal,
+        );
     }
   }
 
