@@ -140,7 +140,7 @@ export class Caller implements MemberLister {
           : call.path === revokePath
             ? this.#admitRevocation(call)
             : this.admit(call.ticket, call, call.signal);
-      const direct = unary.method.path === txnPath ? DirectWrites.of(this) : null;
+      const direct = call.path === txnPath && unary.kind !== 'read' ? DirectWrites.of(this) : null;
       const finish =
         direct === null
           ? toResult
