@@ -54,3 +54,12 @@ test('reads that any member can answer use the endpoints in turn', () => {
   const picked = [1, 2, 3, 4].map(() => set.pick(set.next(), nothing).endpoint.address);
   assert.deepEqual(picked, ['b:1', 'c:1', 'a:1', 'b:1']);
 });
+
+test('after all endpoints have failed, a client keeps the one that has answered', () => {
+  const { set, clock } = endpointSet();
+  for (const route of set.routes) set.failed(route);
+  Object.defineProperty(set.routes[1].connection, 'isReady', { value: true });
+  set.succeeded(set.routes[1]);
+  clock.advance(60_000);
+  assert.equal(set.pick(null, nothing).endpoint.address, 'b:1');
+});

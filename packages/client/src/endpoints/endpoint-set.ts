@@ -82,6 +82,13 @@ export class EndpointSet {
   pick(preferred: Route | null, tried: ReadonlySet<Route>): Route {
     const first = preferred ?? (this.routes[this.#current] as Route);
     if (first.health.state === 'healthy' && tried.size === 0) return first;
+    // After a round of failures, another endpoint than the current one may have answered. Connecting would cost a round trip.
+    if (preferred === null && tried.size === 0 && !first.connection.isReady) {
+      const working = this.routes.findIndex(
+        ({ health, connection }) => connection.isReady && health.state === 'healthy',
+      );
+      if (working >= 0) return this.routes[(this.#current = working)] as Route;
+    }
     const nowMs = this.#settings.clock.nowMs();
     if (first.health.takesCalls(nowMs) && !tried.has(first)) return first;
     const rotated = [...this.routes.slice(this.#current), ...this.routes.slice(0, this.#current)];
