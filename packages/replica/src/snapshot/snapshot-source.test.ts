@@ -15,7 +15,7 @@ const peer = toMemberId(2n);
 const configuration = { voters: [peer], outgoingVoters: [], learners: [], learnersNext: [], addresses: [] };
 
 /** A source with one file, of entry 5, that makes files of entry 7 or another. */
-async function sourceWithFile(next = 7) {
+async function sourceWithFile(next = 7, transfer = defaultTransferLimits) {
   const disk = new MemoryDisk({ random: seededRandom(1) });
   const fileSystem = new MemoryFileSystem(disk);
   const directory = await SnapshotDirectory.open(fileSystem, '/snapshot');
@@ -34,7 +34,7 @@ async function sourceWithFile(next = 7) {
   await make(5);
   made.length = 0;
   const driver = {
-    options: { random: seededRandom(2), snapshots: { directory, transfer: defaultTransferLimits } },
+    options: { random: seededRandom(2), snapshots: { directory, transfer } },
     log: { firstIndex: 1 },
     clock,
     logger: silentLogger,
@@ -108,5 +108,19 @@ test('a damaged file stays until there is another one, which may take its place'
   assert.equal((await clock.settling(source.open(peer, 4))).index, 5);
   assert.deepEqual(made, [5, 5]);
   assert.equal((await names()).length, 1);
+  await clock.settling(source.close());
+});
+
+test('a file outlasts the next offer of the leader, for a member that gave up while it was made', async () => {
+  const { source, clock } = await sourceWithFile(7, {
+    ...defaultTransferLimits,
+    leaseMs: 200,
+    offerMs: 2_000,
+  });
+  await clock.settling(source.open(peer, 7));
+  source.expire(clock.monotonicMs() + 2_500);
+  assert.equal(source.oldestIndex, 7);
+  source.expire(clock.monotonicMs() + 4_000);
+  assert.equal(source.isIdle, true);
   await clock.settling(source.close());
 });

@@ -38,7 +38,7 @@ export type Piece = Pick<SnapshotOffer, 'digest' | 'draft'> & {
   readonly maxBytes: number;
 };
 
-type Receiver = { readonly progress: TransferProgress; lastAskedMs: MonotonicMs };
+type Receiver = { readonly progress: TransferProgress; keptUntilMs: MonotonicMs };
 
 type ServedFile = {
   readonly file: SnapshotFile | SnapshotDraft;
@@ -124,7 +124,7 @@ export class SnapshotSource implements DraftReader {
     }
     const nowMs = clock.monotonicMs();
     served.lastAskedMs = nowMs;
-    receiver.lastAskedMs = nowMs;
+    receiver.keptUntilMs = nowMs + this.#limits.leaseMs;
     const bytes = await served.file.read(offset, Math.min(maxBytes, pieceMaxBytes));
     const end = offset + bytes.length;
     const { index } = served.file.header.description;
@@ -156,7 +156,7 @@ export class SnapshotSource implements DraftReader {
     const sinceMs = nowMs - this.#limits.leaseMs;
     for (const served of this.#served) {
       for (const [id, receiver] of served.receivers) {
-        if (receiver.lastAskedMs <= sinceMs) {
+        if (receiver.keptUntilMs <= nowMs) {
           served.receivers.delete(id);
         }
       }
@@ -231,7 +231,9 @@ export class SnapshotSource implements DraftReader {
     }
     served.lastAskedMs = nowMs;
     const progress = served.receivers.get(from)?.progress ?? new TransferProgress(clock, file, 0);
-    served.receivers.set(from, { progress, lastAskedMs: nowMs });
+    // The member may have given up while the file was made. It returns at the leader's next offer, and must not wait for a new one.
+    const { leaseMs, offerMs } = this.#limits;
+    served.receivers.set(from, { progress, keptUntilMs: nowMs + Math.max(leaseMs, 2 * offerMs) });
     return { index, term, sizeBytes: file.sizeBytes, digest: file.digest, draft: served.draft };
   }
 
