@@ -84,7 +84,7 @@ function runWith(node) {
   }
   // These would end only the launcher, or open its debugger. The child decides what they mean.
   const others = ['QUIT', 'USR1', 'USR2', 'ALRM', 'VTALRM', 'XCPU', 'ABRT', 'SYS', 'IO', 'PWR', 'STKFLT'];
-  if (!/-prof|--inspect/.test(`${process.execArgv} ${process.env.NODE_OPTIONS}`)) others.push('PROF');
+  if (!/-prof|--inspect/.test([...process.execArgv, process.env.NODE_OPTIONS].join(' '))) others.push('PROF');
   for (const name of isWindows ? [] : others) process.on(`SIG${name}`, () => child.kill(`SIG${name}`));
   child.on('error', (error) => fail(`cannot run ${node}: ${error.message}`));
   child.on('exit', (code, signal) => {
