@@ -43,6 +43,13 @@ export type TermStartOption = {
   readonly firstCommand?: (term: Term, index: LogIndex) => Uint8Array | null;
 };
 
+export function withFirstCommand<Options extends Partial<RaftOptions>>(
+  options: Options,
+  firstCommand: NonNullable<TermStartOption['firstCommand']>,
+): Options & TermStartOption {
+  return { ...options, firstCommand };
+}
+
 /** The options in which the presets differ. */
 export type ReplicationOptions = {
   /** The most entries in one AppendEntries. During a transfer of leadership, the limit is at least that of `pipelined`. */

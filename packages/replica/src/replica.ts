@@ -1,6 +1,6 @@
 import type { CommandBody, CommandResponse, Store } from '@quorate/kv';
 import { assert, type MemberId, type RaftCore, toLogIndex } from '@quorate/raft';
-import type { TermStartOption } from '@quorate/raft/internal';
+import { withFirstCommand } from '@quorate/raft/internal';
 import type { DataDirectory } from '@quorate/storage';
 import { sourcesOf } from './sources-of.ts';
 import type { Call } from './call.ts';
@@ -102,8 +102,8 @@ export class Replica {
     try {
       refuseRolledBack(options.data?.directory);
       await history.readLog();
-      const start: TermStartOption = { firstCommand: history.lineage.firstCommand.bind(history.lineage) };
-      const core = await restoreCore({ ...shared, raft: { ...options.raft, ...start } });
+      const raft = withFirstCommand(options.raft, (term, index) => history.lineage.firstCommand(term, index));
+      const core = await restoreCore({ ...shared, raft });
       history.restored(core);
       durabilityLog = await openDurabilityLog(shared);
       replica = new Replica(shared, core, durabilityLog, history);
