@@ -213,13 +213,17 @@ test('an invalid waitMs is refused', async () => {
 
 test("the guard of an owner's key outlasts a full queue of its client", async () => {
   await using cluster = await FakeCluster.start(1);
-  await using other = new QuorateClient({ endpoints: cluster.endpoints, timeoutMs: 300_000 });
-  await using client = new QuorateClient({
-    endpoints: cluster.endpoints,
-    timeoutMs: 300_000,
-    callsMax: 1,
-    queuedCallsMax: 0,
-  });
+  await using other = inTestNamespace(
+    new QuorateClient({ endpoints: cluster.endpoints, timeoutMs: 300_000 }),
+  );
+  await using client = inTestNamespace(
+    new QuorateClient({
+      endpoints: cluster.endpoints,
+      timeoutMs: 300_000,
+      callsMax: 1,
+      queuedCallsMax: 0,
+    }),
+  );
   const lock = await client.lock('job', { ttlSeconds: 3_600 });
   await other.delete(lock.key);
   const bulk = client.count({ prefix: 'items/' });
