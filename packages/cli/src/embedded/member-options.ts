@@ -1,6 +1,6 @@
 import type { PemSource, TlsOptions, UserOptions } from '@quorate/client';
 // Through the server's entry point, the package would carry the declarations of the whole server.
-import type { Logger } from '@quorate/replica/internal/ports';
+import type { Logger } from '@quorate/replica';
 
 /** A logger whose methods take the message first, such as `console`. */
 export type TextLogger = Readonly<Record<'info' | 'warn' | 'error', (message: string) => unknown>> & {
