@@ -13,7 +13,7 @@ export { callTimes, type IncomingCall } from './calls/call-context.ts';
 export { type Connection, FairPool } from './calls/fair-pool.ts';
 export { shareWarning } from './calls/share-warning.ts';
 export { Reservation } from './calls/reservation.ts';
-export { WriteOrder, type WriteTurn } from './calls/write-order.ts';
+export { ProposalOrder, type WriteTurn } from './calls/proposal-order.ts';
 export { StreamContext } from './calls/stream-context.ts';
 export { Publication } from './cluster/publication.ts';
 export { listQueues } from './concurrency/queue-list.ts';

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type FairPool, methodDescriptions, WriteOrder } from '@quorate/api/internal';
+import { type FairPool, methodDescriptions, ProposalOrder } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
 import { idleMaxMs } from '../network/listen/idle-connections.ts';
 import { sniffProtocol } from '../network/listen/protocol-sniffer.ts';
@@ -28,7 +28,7 @@ export function openClientPort(context: FrontContext): Front {
   const methods = [...api.methods.values()];
   const limits = { clock, memory, messageMaxBytes, connectionCallsMax, keepaliveIntervalMs };
   const bodyMaxBytes = jsonExpansion * messageMaxBytes;
-  const order = new WriteOrder(context.member);
+  const order = new ProposalOrder(context.member);
   const gateway = new Gateway(methods, methodDescriptions, {
     clock,
     memory,

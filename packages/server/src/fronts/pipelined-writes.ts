@@ -7,7 +7,7 @@ const gatewayWrites = /^\/v3(beta)?\/(kv\/(put|deleterange|txn))(\?|$)/;
 
 /**
  * Whether this is a write of keys over HTTP/1.1. Such requests of one connection run at the same time, so their routes must
- * enter the `WriteOrder` before they wait for anything.
+ * enter the `ProposalOrder` before they wait for anything.
  */
 export function isOrderedWrite({ method, url = '', httpVersionMajor }: HttpRequest): boolean {
   if (httpVersionMajor !== 1 || method === 'GET' || method === 'HEAD') return false;

@@ -4,7 +4,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { describe, test } from 'node:test';
-import { FairPool, WriteOrder } from '@quorate/api/internal';
+import { FairPool, ProposalOrder } from '@quorate/api/internal';
 import { RecordingLogger, SoloMember, type StandInHandler, standInWatch } from '@quorate/api/testing';
 import { kvService, WatchResponse, watchService } from '@quorate/protocol';
 import { ReplicaError } from '@quorate/replica';
@@ -227,7 +227,7 @@ class StreamGateway implements AsyncDisposable {
       bodyMaxBytes: 1_000,
       bodyTimeoutMs,
       memory: new FairPool({ size: 10_000, connectionParts: 2 }),
-      order: new WriteOrder(new SoloMember(clock)),
+      order: new ProposalOrder(new SoloMember(clock)),
     });
     const server = new HttpServer(
       async (request, response) => gateway.handle(request, response, request.url ?? ''),

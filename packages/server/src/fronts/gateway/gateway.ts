@@ -7,7 +7,7 @@ import {
   Reservation,
   toApiError,
   WatchPiece,
-  type WriteOrder,
+  type ProposalOrder,
 } from '@quorate/api/internal';
 import type { MethodDescription } from '@quorate/protocol';
 import { fromJson, JsonFormatError, jsonText, methodShapes, parseJson } from '@quorate/protocol/json';
@@ -28,7 +28,7 @@ export type GatewayOptions = {
   readonly bodyTimeoutMs: number;
   /** The bytes for requests that are being received or executed, and for answers that were not read. */
   readonly memory: FairPool;
-  readonly order: WriteOrder;
+  readonly order: ProposalOrder;
 };
 
 /** A method with the conversions between JSON and protobuf. */

@@ -53,7 +53,7 @@ type State =
 
 /**
  * One connection of HTTP/1.1. Node parses its requests and sends the responses in their order, and this class decides when
- * each handler runs. Consecutive writes run together, and `WriteOrder` proposes them in their order. Any other request
+ * each handler runs. Consecutive writes run together, and `ProposalOrder` proposes them in their order. Any other request
  * runs alone (RFC 9112, section 9.3.2). What does not fit into the queue stays bytes, which TCP holds back.
  */
 export class HttpConnection {

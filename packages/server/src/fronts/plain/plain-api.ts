@@ -5,7 +5,7 @@ import {
   replicaFailure,
   Reservation,
   toApiError,
-  type WriteOrder,
+  type ProposalOrder,
 } from '@quorate/api/internal';
 import type { FrontContext } from '../front.ts';
 import { writeAnswer } from '../gateway/answer-writer.ts';
@@ -19,9 +19,9 @@ import { writeEvents } from './event-stream.ts';
 export class PlainApi {
   readonly #context: FrontContext;
   readonly #bodyTimeoutMs: number;
-  readonly #order: WriteOrder;
+  readonly #order: ProposalOrder;
 
-  constructor(context: FrontContext, bodyTimeoutMs: number, order: WriteOrder) {
+  constructor(context: FrontContext, bodyTimeoutMs: number, order: ProposalOrder) {
     this.#order = order;
     this.#context = context;
     this.#bodyTimeoutMs = bodyTimeoutMs;

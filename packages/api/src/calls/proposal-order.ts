@@ -24,7 +24,7 @@ type Slot = { step: (() => boolean) | null; mustBeFirst: boolean };
  * because a write that a failed leader has lost is proposed again, and nothing may overtake it meanwhile.
  * The front limits the number of requests.
  */
-export class WriteOrder {
+export class ProposalOrder {
   readonly #member: Proposer;
   readonly #queues = new WeakMap<Connection, Slot[]>();
 

@@ -4,14 +4,14 @@ import { PutRequest } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
 import { SoloMember } from '../testing/solo-member.ts';
-import { WriteOrder } from './write-order.ts';
+import { ProposalOrder } from './proposal-order.ts';
 
 /** One connection to a member that queues every write at once, except that of the key `held`. */
 function open() {
   const clock = new ManualClock();
   const member = new SoloMember(clock);
   const keys: string[] = [];
-  const order = new WriteOrder({
+  const order = new ProposalOrder({
     clock,
     linearize: async (call) => member.linearize(call),
     propose: async (body, call: Call & { onQueued?: () => void }) => {
