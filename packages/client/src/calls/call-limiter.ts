@@ -16,10 +16,10 @@ export class CallLimiter {
   readonly #queuedMax: number;
   readonly #clock: Clock;
   readonly #backlog: Backlog;
-  readonly #idleWaiters = new Set<() => void>();
   #limit: number;
   #active = 0;
-  #closed = false;
+  /** Set by `close`, and resolved when no call is in flight. */
+  #closed: PromiseWithResolvers<void> | null = null;
   /** While calls wait, a round lasts until as many calls have ended as were in flight at its start. */
   #roundSinceMs = 0;
   #roundLeft = 0;
@@ -30,11 +30,9 @@ export class CallLimiter {
     this.#limit = this.#callsMax = callsMax;
     this.#queuedMax = queuedMax;
     this.#clock = clock;
-    this.#backlog = new Backlog(clock, {
-      late: (): QuorateError => {
-        const message = `the call cannot be sent in time: ${this.#active} calls are in flight before this one, which was not sent`;
-        return new QuorateError('deadline-exceeded', message, { hint });
-      },
+    this.#backlog = new Backlog(clock, (): QuorateError => {
+      const message = `the call cannot be sent in time: ${this.#active} calls are in flight before this one, which was not sent`;
+      return new QuorateError('deadline-exceeded', message, { hint });
     });
   }
 
@@ -58,7 +56,8 @@ export class CallLimiter {
    * `cancelled`.
    */
   acquire(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> | null {
-    if (this.#closed) return Promise.reject(new QuorateError('client-closed', 'the client is closed'));
+    if (this.#closed !== null)
+      return Promise.reject(new QuorateError('client-closed', 'the client is closed'));
     if (this.#active < this.#limit) {
       this.#active += 1;
       return null;
@@ -78,10 +77,7 @@ export class CallLimiter {
     if (this.#backlog.size > 0) this.#backlog.noteEnd(end, this.#countEnd());
     this.#active -= 1;
     this.#admitWaiting();
-    if (this.#active === 0) {
-      for (const resolve of this.#idleWaiters) resolve();
-      this.#idleWaiters.clear();
-    }
+    if (this.#active === 0) this.#closed?.resolve();
   }
 
   /** See `Backlog.expectSlowAnswers`. */
@@ -91,14 +87,11 @@ export class CallLimiter {
 
   /** Refuses new and queued calls. Resolves when the calls in flight have settled. */
   async close(): Promise<void> {
-    this.#closed = true;
+    this.#closed ??= Promise.withResolvers();
     this.#backlog.refuseAll(
       () => new QuorateError('client-closed', 'the client was closed while the call was queued'),
     );
-    if (this.#active === 0) return;
-    await new Promise<void>((resolve) => {
-      this.#idleWaiters.add(resolve);
-    });
+    if (this.#active > 0) await this.#closed.promise;
   }
 
   #beginRound(earlierRoundMs: number): void {

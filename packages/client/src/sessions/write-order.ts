@@ -1,7 +1,7 @@
 import { type Clock, defer } from '../clock.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
 import type { Credentials } from '../transport/connection.ts';
-import { Backlog, type CallEnd, type QueueErrors } from '../waiting/backlog.ts';
+import { Backlog, type CallEnd } from '../waiting/backlog.ts';
 import type { Deadline, Settle, Wait } from '../waiting/wait.ts';
 import type { WriteId } from './client-session.ts';
 import { type Departure, isBefore, mayFollowChecked, mayFollowInLane, predecessorsOf } from './following.ts';
@@ -34,7 +34,7 @@ export type Offer = { readonly ticket: WriteTicket; readonly isLast: boolean };
  * a write, and ask whether it may be sent. A write is sent when those before it have ended, or behind them by the rules of
  * `following.ts`.
  */
-export class WriteOrder implements QueueErrors {
+export class WriteOrder {
   readonly #settings: OrderSettings;
   readonly #waitedTooLong: (message: string, hint: string) => QuorateError;
   readonly #queues = new KeyQueues();
@@ -187,7 +187,7 @@ export class WriteOrder implements QueueErrors {
     // The writes that wait for each other share a backlog. One between them may not wait yet, as while its value is validated.
     let blocker = ticket.blocker ?? ticket;
     if (blocker.backlog === null && blocker.blocker?.backlog) blocker = blocker.blocker;
-    ticket.backlog ??= blocker.backlog ??= new Backlog(this.#settings.clock, this);
+    ticket.backlog ??= blocker.backlog ??= new Backlog(this.#settings.clock, () => this.#lateError());
     return (ticket.wait = ticket.backlog.add(deadline, settle));
   }
 
@@ -206,7 +206,7 @@ export class WriteOrder implements QueueErrors {
     return this.admit(ticket, deadline, signal);
   }
 
-  late(): QuorateError {
+  #lateError(): QuorateError {
     return this.#waitedTooLong(earlierWriteIsLate, this.isChecked ? checkedHint : uncheckedHint);
   }
 

@@ -2,12 +2,6 @@ import type { Clock } from '../clock.ts';
 import type { QuorateError } from '../quorate-error.ts';
 import { type Deadline, type Settle, Wait, WaitTimer } from './wait.ts';
 
-/** Words the error of a queue. It has the code `deadline-exceeded` and the outcome `none`. */
-export interface QueueErrors {
-  /** The time of a call has run out, or nearly. */
-  late(): QuorateError;
-}
-
 /**
  * How a call has ended, as far as that says something about the queues.
  *
@@ -30,7 +24,7 @@ export type CallEnd = 'answered' | 'timed-out' | 'unserved';
  */
 export class Backlog {
   readonly #clock: Clock;
-  readonly #errors: QueueErrors;
+  readonly #lateError: () => QuorateError;
   readonly #waits = new Set<Wait>();
   #timer: WaitTimer | null = null;
   /** How long the latest call took after its wait. 0 until a call is answered while others wait. */
@@ -42,9 +36,10 @@ export class Backlog {
   /** Whether calls have gone on coming after one was too late in a moving queue. */
   #isOverloaded = false;
 
-  constructor(clock: Clock, errors: QueueErrors) {
+  /** `lateError` has the code `deadline-exceeded` and the outcome `none`. */
+  constructor(clock: Clock, lateError: () => QuorateError) {
     this.#clock = clock;
-    this.#errors = errors;
+    this.#lateError = lateError;
   }
 
   get size(): number {
@@ -98,7 +93,7 @@ export class Backlog {
 
   #late(): QuorateError {
     this.#noteLate();
-    return this.#errors.late();
+    return this.#lateError();
   }
 
   /**
