@@ -186,7 +186,9 @@ test('in an overload, a write is refused with those right behind it, and abandon
   await clock.settle();
   assert(isTaken(60_000, client), 'in the next turn');
   gone.abort();
-  assert.deepEqual([writes.size, isTaken(5000, client)], [0, false]);
+  assert.equal(writes.size, 0);
+  void codeOf(writes.add((sequence += 1), data, { deadlineMs: clock.monotonicMs() + 5000, caller: other }));
+  assert(!isTaken(5000, client), 'behind the one write that shows whether they were lost');
   await clock.advance(11_000);
   writes.expire(clock.monotonicMs());
   assert(isTaken(5000, client), 'when the abandoned ones are taken for lost');

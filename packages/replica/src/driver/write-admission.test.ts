@@ -48,3 +48,23 @@ test('a large write is refused although the processor is used up, and so is a sm
     [true, true, false],
   );
 });
+
+test('forwarded writes that were lost do not keep a follower refusing', () => {
+  let nowMs = 0;
+  const admission = new WriteAdmission({ monotonicMs: () => nowMs, defer: () => undefined }, 1000);
+  const refuses = () => admission.refuses({ caller: {}, deadlineMs: nowMs + 5000 }, 100);
+  const tickets = Array.from({ length: 200 }, () => admission.shedder.enter());
+  for (let sequence = 0; sequence < 30; sequence += 1) {
+    nowMs += 100;
+    admission.applied(sequence, tickets[sequence]);
+  }
+  assert.equal(refuses(), true);
+  for (let sequence = 30; sequence < 200; sequence += 1) admission.abandoned(sequence, tickets[sequence]!);
+  assert.equal(refuses(), false);
+  const probe = admission.shedder.enter();
+  assert.equal(refuses(), true);
+  admission.applied(30);
+  assert.equal(admission.shedder.size, 170);
+  admission.applied(200, probe);
+  assert.equal(admission.shedder.size, 0);
+});

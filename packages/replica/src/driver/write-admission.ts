@@ -50,14 +50,17 @@ export class WriteAdmission {
     if (caller === undefined) return false;
     if (refused.size > 0 && refused.has(caller)) return true;
     if (this.#isSaturated && bytes <= count * smallMaxBytes) return false;
+    // Abandoned writes may be lost, and only a later write can show that.
+    if (this.shedder.size === this.#abandoned.size && this.#abandoned.size > 0) return false;
     if (!this.shedder.refuses(deadlineMs, this.shedder.size + count - 1)) return false;
     if (refused.size === 0) this.#clock.defer(() => refused.clear());
     refused.add(caller);
     return true;
   }
 
-  /** `ticket` is undefined if no caller waits for the write. */
+  /** `ticket` is undefined if no caller waits for the write. Abandoned writes that it has overtaken are in no queue. */
   applied(sequence: number, ticket = this.#takeAbandoned(sequence)): void {
+    if (this.#abandoned.size > 0) this.forgetAbandoned(sequence);
     if (ticket !== undefined) this.shedder.serve(ticket);
   }
 
@@ -74,8 +77,11 @@ export class WriteAdmission {
   }
 
   /** Called when the abandoned writes cannot be expected any more. */
-  forgetAbandoned(): void {
-    for (const sequence of this.#abandoned.keys()) this.dropped(sequence);
+  forgetAbandoned(upToSequence = Infinity): void {
+    for (const sequence of this.#abandoned.keys()) {
+      if (sequence > upToSequence) return;
+      this.dropped(sequence);
+    }
   }
 
   tick(nowMs: number): void {
