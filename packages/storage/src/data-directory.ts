@@ -422,8 +422,8 @@ async function takeLock(fileSystem: FileSystem, path: string): Promise<FileLock>
   );
 }
 
-/** The root of a new ext4 volume has `lost+found`. */
-const vacantNames: ReadonlySet<string> = new Set(['lock', 'lock.pid', 'lost+found']);
+/** The root of a new ext4 volume has `lost+found`. A pod has its temporary directory in `.tmp`. */
+const vacantNames: ReadonlySet<string> = new Set(['lock', 'lock.pid', 'lost+found', '.tmp']);
 
 /** Rejects with `not-empty` if there is a file other than those of the lock and of the volume. */
 async function checkVacant(

@@ -63,7 +63,7 @@ describe('a member that admits itself', () => {
 
   const hasData = async (): Promise<boolean> => (await readdir(dataDir)).includes('identity.json');
 
-  function admission(cluster: Cluster): SelfAdmission {
+  function admission(cluster: Cluster, outageMaxMs = Infinity): SelfAdmission {
     return new SelfAdmission({
       configuration: { name: 'q-2', dataDir, initialAdvertisePeerUrls: [peerUrl] },
       client: cluster,
@@ -74,6 +74,7 @@ describe('a member that admits itself', () => {
       statefulSet: isFinal,
       stopping: new AbortController().signal,
       retryMs: 1,
+      outageMaxMs,
     });
   }
 
@@ -83,6 +84,15 @@ describe('a member that admits itself', () => {
     await self.attend(self.leaveIfFinal());
     assert.deepEqual(cluster.changes, ['remove a2']);
     assert.equal(await hasData(), false);
+  });
+
+  test('stops with its data if the cluster has lost its majority', async () => {
+    const cluster = new Cluster();
+    cluster.members = () => Promise.reject(new Error('no leader'));
+    const self = admission(cluster, 5);
+    await self.attend(self.leaveIfFinal());
+    assert.match(logged.join(), /stopping without leaving the cluster/);
+    assert.equal(await hasData(), true);
   });
 
   test('leaves also if the cluster has it at another URL than its configuration', async () => {

@@ -17,6 +17,8 @@ export type SelfAdmissionOptions = {
   readonly stopping: AbortSignal;
   /** The pause before the next attempt, in milliseconds. Default: 1,000. */
   readonly retryMs?: number;
+  /** A member that cannot leave stops when its cluster has served nothing for so long. Default: five minutes. */
+  readonly outageMaxMs?: number;
 };
 
 /** How often Kubernetes is asked whether the pod goes for good, before the member assumes that it comes back. */
@@ -58,10 +60,16 @@ export class SelfAdmission {
   /** Removes the member from the cluster if its pod goes for good. Resolves when the member may stop. */
   async leaveIfFinal(): Promise<void> {
     if (!(await this.#isFinal())) return;
-    const { client, logger } = this.#options;
+    const { client, logger, outageMaxMs = 300_000 } = this.#options;
     logger.info({}, 'the StatefulSet was scaled down: leaving the cluster');
+    let servedMs = performance.now();
     await this.#persist('cannot leave the cluster yet', this.#ended.signal, async () => {
+      if (performance.now() - servedMs > outageMaxMs) {
+        logger.warn({}, 'stopping without leaving the cluster, which does not answer');
+        return;
+      }
       const members = await client.members();
+      servedMs = performance.now();
       const id = await ownerOf(this.#options.configuration.dataDir);
       const own = id === null ? this.#findByUrl(members) : members.find((member) => member.id === id);
       // If these members do not know this one, it has left already, or they are of another cluster: keep the data.

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import { CertificateAuthority } from '@quorate/certificates';
+import { OutdatedPods } from './deprecated/outdated-pods.ts';
 import { StatefulSet } from './stateful-set.ts';
 
 describe('the StatefulSet of a pod', () => {
@@ -44,6 +45,7 @@ describe('the StatefulSet of a pod', () => {
     await rm(directory, { recursive: true, force: true });
   });
 
+  const outdated = () => new OutdatedPods('quorate', { environment, credentialsDirectory: directory });
   const quorate = () => new StatefulSet('quorate', { environment, credentialsDirectory: directory });
 
   async function leaving(ordinal: number, spec: object, metadata: object = {}): Promise<boolean> {
@@ -90,7 +92,7 @@ describe('the StatefulSet of a pod', () => {
     setPod('quorate-1', 'old', 'True');
     setPod('quorate-2', 'new', 'False');
     setPod('quorate-3', 'old', 'True', { deletionTimestamp: '2026-01-01T00:00:00Z' });
-    assert.deepEqual(await quorate().pendingUpdate(), {
+    assert.deepEqual(await outdated().pendingUpdate(), {
       available: 2,
       pods: [
         { name: 'quorate-1', uid: 'uid of quorate-1', isReady: true, isOutdated: true },
@@ -113,7 +115,7 @@ describe('the StatefulSet of a pod', () => {
       ['status', { updatedReplicas: 4 }],
     ] as const) {
       answer = { status: 200, body: { ...updating, [part]: { ...updating[part], ...change } } };
-      assert.equal(await quorate().pendingUpdate(), null, JSON.stringify(change));
+      assert.equal(await outdated().pendingUpdate(), null, JSON.stringify(change));
     }
   });
 
@@ -121,14 +123,52 @@ describe('the StatefulSet of a pod', () => {
     const pod = { name: 'quorate-1', uid: 'seen', isReady: true, isOutdated: true };
     for (const status of [201, 404, 409, 429]) {
       answer = { status, body: {} };
-      assert.equal(await quorate().evict(pod), status === 201);
+      assert.equal(await outdated().evict(pod), status === 201);
     }
     assert.deepEqual(await evictions[0], {
       ...{ apiVersion: 'policy/v1', kind: 'Eviction' },
       ...{ metadata: { name: 'quorate-1' }, deleteOptions: { preconditions: { uid: 'seen' } } },
     });
     answer = { status: 403, body: {} };
-    await assert.rejects(quorate().evict(pod), /answered 403 to .*quorate-1\/eviction/);
+    await assert.rejects(outdated().evict(pod), /answered 403 to .*quorate-1\/eviction/);
+  });
+
+  test('orders the pods that stop by their deletion, whatever their grace periods', async () => {
+    const spec = { replicas: 5, template: { spec: { terminationGracePeriodSeconds: 60 } } };
+    answer = { status: 200, body: { metadata: {}, spec } };
+    pods.set('/api/v1/namespaces/shop', { metadata: {} });
+    for (const [ordinal, second, grace] of [
+      [0, 1, 600],
+      [1, 2, 30],
+      [2, 2, 600],
+    ] as const) {
+      const deletionTimestamp = new Date(1000 * (second + grace)).toISOString();
+      setPod(`quorate-${ordinal}`, '', 'True', { deletionTimestamp, deletionGracePeriodSeconds: grace });
+    }
+    setPod('quorate-3', '', 'True');
+    for (const [ordinal, before] of [[4], [0, 2, 4], [0, 4], [0, 1, 2, 4]].entries()) {
+      const earlier = before.map((each) => `quorate-${each}`);
+      assert.deepEqual(await quorate().stopOf(`quorate-${ordinal}`), {
+        kind: 'ordered',
+        earlier,
+        graceMs: 60_000,
+      });
+    }
+  });
+
+  test('says when a stopping pod has no majority to wait for', async () => {
+    const deleted = { deletionTimestamp: '2026-01-01T00:00:00Z' };
+    pods.set('/api/v1/namespaces/shop', { metadata: deleted });
+    for (const [replicas, metadata, reason] of [
+      [3, deleted, 'the StatefulSet quorate is deleted'],
+      [0, {}, 'the StatefulSet was scaled to 0'],
+      [1, {}, 'the StatefulSet was scaled to 1'],
+      [2, {}, 'fewer than three pods have no majority without it'],
+      [3, {}, 'the namespace is deleted'],
+    ] as const) {
+      answer = { status: 200, body: { metadata, spec: { replicas } } };
+      assert.deepEqual(await quorate().stopOf('quorate-1'), { kind: 'needless', reason });
+    }
   });
 
   test('knows its pods by their names', () => {

@@ -2,6 +2,7 @@ import { adviceOf } from '@quorate/protocol/internal';
 import {
   createLogger,
   etcdVersion,
+  type Logger,
   type RunningServer,
   ServerError,
   type StartOptions,
@@ -19,6 +20,7 @@ import { type Command, Option } from 'commander';
 import { CliError, messageOf, usageError } from '../cli-error.ts';
 import { helpWidth } from '../command-setup.ts';
 import { clientVariables } from '../connection/client-variables.ts';
+import type { ConnectionOptions } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { type ExitCode, exitCodes } from '../exit-code.ts';
 import { forceExit } from '../force-exit.ts';
@@ -26,7 +28,8 @@ import type { Invocation } from '../invocation.ts';
 import { letHeapGrow, optimizeEarly, tuneHeapForRequests } from '../serve/heap-tuning.ts';
 import { LoggedWarnings } from '../serve/logged-warnings.ts';
 import { readConfiguration } from '../serve/read-configuration.ts';
-import { PodUpdater } from '../../self-admission/pod-updater.ts';
+import { OutdatedPods } from '../../self-admission/deprecated/outdated-pods.ts';
+import { PodUpdater } from '../../self-admission/deprecated/pod-updater.ts';
 import { SelfAdmission, type SelfAdmissionOptions } from '../../self-admission/self-admission.ts';
 import { StatefulSet } from '../../self-admission/stateful-set.ts';
 import { reportToServiceManager } from '../serve/service-manager.ts';
@@ -62,7 +65,7 @@ export function addServe(program: Command, cli: Invocation): void {
     .option('--version', 'print the versions in the format of etcd, and exit')
     .option(
       `${statefulSetFlag} <name>`,
-      'on Kubernetes: leave the cluster when this StatefulSet is scaled down past this pod, and update its pods if it asks for that',
+      'on Kubernetes: leave the cluster when this StatefulSet is scaled down past this pod',
     )
     .addOption(new Option('--supervised', 'exit when the parent process exits').hideHelp())
     .addHelpText('after', () => `\nMember options:\n${configurationHelp(helpWidth(cli.context))}`)
@@ -116,7 +119,8 @@ async function serve(flags: readonly string[], given: ServeOptions, cli: Invocat
       until,
       isSupervised ? reportToSupervisor : null,
     );
-  await using updater = statefulSet === null ? null : new PodUpdater({ statefulSet, logger });
+  await using updater =
+    statefulSet === null ? null : podUpdaterOf(String(given['statefulSet']), configuration, logger, cli);
   updater?.start();
   try {
     const isAuto = configuration.initialClusterState === 'auto';
@@ -150,7 +154,6 @@ async function runSelfAdmitted(
   },
   cli: Invocation,
 ): Promise<void> {
-  const { clusterSecret } = options.configuration;
   const hasSecret = showsSecret(options.configuration);
   if ((cli.context.environment[clientVariables.endpoints] ?? '') === '') {
     throw usageError(
@@ -162,9 +165,7 @@ async function runSelfAdmitted(
   }
   const stopping = new AbortController();
   void stopWanted.then(() => stopping.abort());
-  await using client = await cli.open(
-    hasSecret && clusterSecret ? { clusterSecretFile: clusterSecret.file } : {},
-  );
+  await using client = await cli.open(connectionOf(options.configuration));
   const admission = new SelfAdmission({ ...options, client, stopping: stopping.signal });
   const mayStop = stopWanted.then(async () => admission.leaveIfFinal());
   await admission.attend(
@@ -173,6 +174,28 @@ async function runSelfAdmitted(
       returnsAfterRemoval: () => !stopping.signal.aborted,
     }),
   );
+}
+
+/** How the member connects to its cluster as a client, beside the variables of the command line. */
+function connectionOf(configuration: ServerConfiguration): ConnectionOptions {
+  const { clusterSecret } = configuration;
+  return showsSecret(configuration) && clusterSecret ? { clusterSecretFile: clusterSecret.file } : {};
+}
+
+function podUpdaterOf(
+  name: string,
+  configuration: ServerConfiguration,
+  logger: Logger,
+  cli: Invocation,
+): PodUpdater {
+  const dangerOf = async (which: string, signal: AbortSignal): Promise<string | null> => {
+    const { awaitStopSafety } = await import('../doctor/await-stop-safety.ts');
+    const question = { which, waitMs: 0, call: { timeoutMs: 5_000, signal } };
+    const { kind, reason } = await awaitStopSafety(cli, connectionOf(configuration), question);
+    // One or two members are never safe to stop, and are updated all the same.
+    return kind === 'wait' ? reason : null;
+  };
+  return new PodUpdater({ statefulSet: new OutdatedPods(name, cli.context), dangerOf, logger });
 }
 
 function statefulSetOf(

@@ -14,6 +14,18 @@ export type Standing = {
 /** `wait`: it is not safe now. `never`: it cannot become safe without a change of members. */
 export type StopVerdict = { readonly kind: 'safe' | 'wait' | 'never'; readonly reason: string };
 
+/** One look at the cluster. `needless`: it is a pod, and its waiting would keep no majority. */
+export type Look = {
+  readonly kind: StopVerdict['kind'] | 'needless';
+  readonly reason: string;
+  /** It differs when the members or their votes do. */
+  readonly membership?: string;
+  /** An address that knows the current members, if the one that was asked does not. */
+  readonly betterEndpoint?: string | undefined;
+  /** Whether the member to stop is known to serve nothing. */
+  readonly isOut?: boolean;
+};
+
 /** Whether `which` is the name or the id of the member. A member and its replacement may have the same name. */
 export function isNamed({ name, member }: Pick<Standing, 'name' | 'member'>, which: string): boolean {
   return name === which || formatId(member.id) === which;

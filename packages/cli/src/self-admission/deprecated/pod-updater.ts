@@ -1,24 +1,32 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toError } from '@quorate/protocol/internal/realms';
 import type { Logger } from '@quorate/server';
-import type { PendingUpdate, PodState, StatefulSet } from './stateful-set.ts';
+import type { OutdatedPods, PendingUpdate, PodState } from './outdated-pods.ts';
+
+const deprecation =
+  'updates of the pods by the members are deprecated: apply the manifests of this release, which use RollingUpdate';
 
 export type PodUpdaterOptions = {
-  readonly statefulSet: Pick<StatefulSet, 'pendingUpdate' | 'evict'>;
+  readonly statefulSet: Pick<OutdatedPods, 'pendingUpdate' | 'evict'>;
+  /** Why it is not yet safe to stop the member of this pod, or null. */
+  readonly dangerOf: (pod: string, signal: AbortSignal) => Promise<string | null>;
   readonly logger: Logger;
   /** The pause between two checks, in milliseconds. Default: 5,000. */
   readonly intervalMs?: number;
 };
 
 /**
- * Replaces the outdated pods of a StatefulSet, each only while all others are ready. Every member runs one. They need no
- * leader: they choose the same pod, and the disruption budget lets only one ready pod go. docs/decisions/0034 has the reasons.
+ * Deprecated: it serves only the manifests of release 0.4.0, whose strategy is `OnDelete`.
+ *
+ * Replaces the outdated pods of a StatefulSet, each only while all others are ready and its member can stop. Every member runs
+ * one. They need no leader: they choose the same pod, and the disruption budget lets only one ready pod go.
  */
 export class PodUpdater implements AsyncDisposable {
   readonly #options: PodUpdaterOptions;
   readonly #closed = new AbortController();
   #work: Promise<void> = Promise.resolve();
   #reported = '';
+  #hasWarned = false;
 
   constructor(options: PodUpdaterOptions) {
     this.#options = options;
@@ -39,8 +47,12 @@ export class PodUpdater implements AsyncDisposable {
         this.#reported = '';
         return;
       }
+      if (!this.#hasWarned) this.#options.logger.warn({}, deprecation);
+      this.#hasWarned = true;
       const pod = nextPod(update);
+      const danger = pod === undefined ? null : await this.#dangerOf(pod);
       if (pod === undefined) this.#report('info', `the update of the pods waits for ${obstacleOf(update)}`);
+      else if (danger !== null) this.#report('info', `the update waits to stop ${pod.name}: ${danger}`);
       else if (await statefulSet.evict(pod, signal)) this.#report('info', `evicted ${pod.name} to update it`);
       else this.#report('info', `Kubernetes does not allow the eviction of ${pod.name} yet`);
     } catch (error) {
@@ -64,6 +76,18 @@ export class PodUpdater implements AsyncDisposable {
       const isDue = await sleep(this.#options.intervalMs ?? 5_000, true, { signal }).catch(() => false);
       if (!isDue) return;
       await this.check();
+    }
+  }
+
+  /** A pod may have no member, or this one no right to ask. Readiness then decides alone, so that the update goes on. */
+  async #dangerOf({ name }: PodState): Promise<string | null> {
+    const { signal } = this.#closed;
+    try {
+      return await this.#options.dangerOf(name, signal);
+    } catch (error) {
+      signal.throwIfAborted();
+      this.#report('warn', `cannot ask whether ${name} is safe to stop: ${toError(error).message}`);
+      return null;
     }
   }
 

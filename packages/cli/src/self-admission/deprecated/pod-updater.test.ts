@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createLogger } from '@quorate/server';
 import { PodUpdater } from './pod-updater.ts';
-import type { PendingUpdate, PodState } from './stateful-set.ts';
+import type { PendingUpdate, PodState } from './outdated-pods.ts';
+
+const deprecation =
+  'updates of the pods by the members are deprecated: apply the manifests of this release, which use RollingUpdate';
 
 /** A StatefulSet in an update. Each pod is a letter: `o` is outdated and `n` is new. A capital letter is ready. */
 class Pods {
@@ -17,7 +20,13 @@ class Pods {
     { name: 'q-0', logLevel: 'info', logFormat: 'json' },
     { write: (line: string) => this.logged.push(JSON.parse(line).msg) },
   );
-  readonly updater = new PodUpdater({ statefulSet: this, logger: this.logger, intervalMs: 1 });
+  dangerOf = async (_pod: string): Promise<string | null> => null;
+  readonly updater = new PodUpdater({
+    dangerOf: (pod) => this.dangerOf(pod),
+    statefulSet: this,
+    logger: this.logger,
+    intervalMs: 1,
+  });
 
   constructor(letters: string) {
     this.letters = letters;
@@ -69,9 +78,24 @@ describe('the updater of pods', () => {
     }
     assert.deepEqual(pods.evicted, []);
     assert.deepEqual(pods.logged, [
+      deprecation,
       'the update of the pods waits for q-2 to be ready',
       'the update of the pods waits for all pods to be available',
       'Kubernetes does not allow the eviction of q-1 yet',
+    ]);
+  });
+
+  test('evicts no pod whose member is needed, and goes by readiness if it may not ask', async () => {
+    const pods = new Pods('OOO');
+    pods.dangerOf = async () => 'q-0 does not answer';
+    await pods.updater.check();
+    assert.deepEqual(pods.evicted, []);
+    pods.dangerOf = () => Promise.reject(new Error('permission denied'));
+    await pods.updater.check();
+    assert.deepEqual(pods.logged.slice(1), [
+      'the update waits to stop q-2: q-0 does not answer',
+      'cannot ask whether q-2 is safe to stop: permission denied',
+      'evicted q-2 to update it',
     ]);
   });
 
@@ -83,6 +107,7 @@ describe('the updater of pods', () => {
     await pods.updater.check();
     assert.deepEqual(pods.logged, [
       'cannot look after updates of the pods, will keep trying: no route',
+      deprecation,
       'evicted q-2 to update it',
     ]);
   });
