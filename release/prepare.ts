@@ -31,6 +31,11 @@ function main([version = '']: readonly string[]): void {
     if (manifest.private !== true) copyFileSync(join(root, 'LICENSE'), join(root, directory, 'LICENSE'));
   }
   writeManifest('.', releaseManifest(rootManifest, '.', { version, names, repository }));
+  const chart = join(root, 'deploy/helm/quorate/Chart.yaml');
+  writeFileSync(
+    chart,
+    readFileSync(chart, 'utf8').replaceAll(/^(version|appVersion): .*/gm, `$1: ${version}`),
+  );
   execFileSync('npm', ['install', '--package-lock-only', '--ignore-scripts', '--no-audit', '--no-fund'], {
     cwd: root,
     stdio: ['ignore', 'ignore', 'inherit'],

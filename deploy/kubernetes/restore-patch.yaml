@@ -2,14 +2,16 @@
 spec:
   template:
     spec:
+      # With this, the present members do not wait for each other either.
       terminationGracePeriodSeconds: 1
       containers:
         - name: quorate
           command: [sleep]
           args: [infinity]
+          lifecycle: null
           startupProbe: null
           livenessProbe: null
-          # "backup verify" builds the state here. The StatefulSet of release 0.3.0 and earlier lacks this volume.
+          # "backup verify" builds the state here. The StatefulSet of release 0.3.0 and earlier has no writable /tmp.
           volumeMounts:
             - name: temporary
               mountPath: /tmp

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { buildDashboard } from './dashboard.ts';
 
 const rulesFile = join(import.meta.dirname, 'rules.yaml');
+const notice = '# Generated from deploy/monitoring/rules.yaml by "npm run generate".\n';
 
 /** The generated files and their content, by path. */
 export function generatedFiles(): ReadonlyMap<string, string> {
@@ -10,14 +11,14 @@ export function generatedFiles(): ReadonlyMap<string, string> {
   return new Map([
     [join(import.meta.dirname, 'dashboard.json'), `${JSON.stringify(buildDashboard(), null, 2)}\n`],
     [join(import.meta.dirname, '../kubernetes/monitoring/prometheus-rule.yaml'), prometheusRule(rules)],
+    [join(import.meta.dirname, '../helm/quorate/rules.yaml'), notice + rules.slice(rules.indexOf('groups:'))],
   ]);
 }
 
 /** The same rules for the Prometheus Operator. */
 function prometheusRule(rules: string): string {
   const groups = rules.slice(rules.indexOf('groups:')).replace(/^(?=.)/gm, '  ');
-  return `# Generated from deploy/monitoring/rules.yaml by "npm run generate".
-apiVersion: monitoring.coreos.com/v1
+  return `${notice}apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: quorate

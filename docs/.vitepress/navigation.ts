@@ -55,6 +55,7 @@ const sections: readonly Section[] = [
       'docs/operating/sizing.md',
       'docs/operating/containers.md',
       'deploy/kubernetes/README.md',
+      'deploy/helm/README.md',
       'docs/operating/load-balancer.md',
       'docs/operating/two-sites.md',
       'docs/operating/cluster-secret.md',

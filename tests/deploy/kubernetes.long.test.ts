@@ -6,7 +6,7 @@ import { after, before, describe, test } from 'node:test';
 import { CertificateDirectory } from '@quorate/certificates';
 import { QuorateClient } from '@quorate/client';
 import { BackgroundWriter } from '../system/harness/background-writer.ts';
-import { eventually, HopelessError } from '../system/harness/eventually.ts';
+import { eventually } from '../system/harness/eventually.ts';
 import { Guide } from '../system/harness/guide.ts';
 import { missingRelease } from '../system/harness/releases.ts';
 import { writeSmallBackup } from '../system/harness/small-backup.ts';
@@ -68,33 +68,19 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await writer.progress(20);
   }
 
-  /** Runs `kubectl` to change the pods. Resolves when `down` was replaced, and the update waits for it. */
-  async function updateUntilStuckAt(down: string, ...change: readonly string[]): Promise<void> {
-    const outdated = node.pods;
-    const others = outdated.filter(({ name }) => name !== down);
-    assert.equal(others.length, 2);
-    const logs = async (): Promise<readonly string[]> =>
-      Promise.all(others.map(async ({ name }) => readFile(node.logFile(name), 'utf8')));
-    const earlier = await logs();
-    await plane.kubectl(...change);
-    await eventually(`the update waits for ${down}`, async () => {
-      const now = await logs();
-      const stopped = others.find((pod) => !node.pods.includes(pod));
-      if (stopped !== undefined) throw new HopelessError(`${stopped.name} was stopped while ${down} is down`);
-      assert(!outdated.includes(node.pod(down)));
-      assert(now.some((log, index) => log.includes(`waits for ${down} to be ready`, earlier[index]?.length)));
-    });
-    await writer.progress(20);
-    const fields = '-o=jsonpath={range .items[*]}{.metadata.uid}{.metadata.deletionTimestamp},{end}';
-    assert.equal(
-      await plane.kubectl('get', 'pods', ...others.map(({ name }) => name), fields),
-      others.map(({ options }) => `${options.resource.metadata.uid},`).join(''),
-    );
+  /** Makes a change. Resolves when the hook of that pod has said this. */
+  async function untilHookSays(pod: string, text: RegExp, change: () => Promise<unknown>): Promise<void> {
+    const log = async (): Promise<string> => readFile(node.logFile(pod), 'utf8');
+    const { length } = await log();
+    await change();
+    await eventually(`${pod} says ${text}`, async () => assert.match((await log()).slice(length), text));
   }
+
+  const noPodRuns = async () => eventually('no pod runs', () => assert.equal(node.pods.length, 0));
 
   async function awaitUpdate(): Promise<void> {
     const readme = new Guide('deploy/kubernetes/README.md');
-    await readme.succeeds(setUp + readme.block('kubectl wait').replaceAll('shop', 'default'));
+    await readme.succeeds(setUp + readme.block('rollout status').replaceAll('shop', node.namespace));
   }
 
   test('every overlay is valid', async () => {
@@ -135,17 +121,6 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     const secret = await plane.kubectl('get', 'secret/web-certs', '-o=jsonpath={.data}');
     assert.match(Object.keys(JSON.parse(secret)).join(), /^ca\.crt,(web-\d\.crt,web-\d\.key,?){3}$/);
 
-    const inShop = `${setUp}kubectl() { command kubectl --namespace=shop "$@"; }\n`;
-    await nodejs.succeeds(`${inShop}kubectl apply --validate=strict -f web.yaml`);
-    const webPods = async (): Promise<readonly string[]> => {
-      const uids = '-o=jsonpath={.items[*].metadata.uid}';
-      return (await plane.kubectl('get', 'pods', '--namespace=shop', '--selector=app=web', uids)).split(' ');
-    };
-    await eventually('the pods exist', async () => assert.equal((await webPods()).length, 3));
-    const outdated = await webPods();
-    await nodejs.succeeds(inShop + nodejs.block('Eviction'));
-    for (const uid of await webPods()) assert(!outdated.includes(uid));
-
     const store = new Guide('docs/operating/kubernetes.md', shop);
     await writeFile(join(shop, 'kubeadm.yaml'), store.block('kind: ClusterConfiguration'));
     // Without a version, kubeadm would ask the internet for the newest one.
@@ -157,29 +132,31 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     );
   });
 
-  test('is applied over an installation of release 0.3.0', { skip: missingRelease('b32d652b') }, async () => {
-    const guide = new Guide('docs/operating/upgrades.md', plane.directory);
-    await guide.succeeds(`git -C ${manifests}/../.. archive b32d652b deploy/kubernetes | tar x`);
-    for (const [namespace, overlay, side, strategy] of [
-      ['client-side', 'secret', '--server-side=false', 'OnDelete'],
-      ['server-side', 'tls', '--server-side', 'OnDelete'],
-      ['single', 'development', '--server-side', 'RollingUpdate'],
-    ] as const) {
-      const apply = async (folder: string): Promise<string> =>
-        plane.kubectl('apply', `--namespace=${namespace}`, side, '-k', join(folder, overlay));
-      await plane.kubectl('create', 'namespace', namespace);
-      await apply(join(plane.directory, 'deploy/kubernetes'));
-      if (namespace === 'server-side') {
-        await guide.succeeds(setUp + guide.block('kubectl patch').replace('shop', namespace));
+  for (const release of ['b32d652b', 'a1962ada']) {
+    test(`is applied over the manifests of ${release}`, { skip: missingRelease(release) }, async () => {
+      const guide = new Guide('docs/operating/upgrades.md', plane.directory);
+      await guide.succeeds(`git -C ${manifests}/../.. archive ${release} deploy/kubernetes | tar x`);
+      for (const [overlay, side] of [
+        ['secret', '--server-side=false'],
+        ['tls', '--server-side'],
+        ['development', '--server-side'],
+      ] as const) {
+        const namespace = `--namespace=${overlay}-${release}`;
+        await plane.kubectl('create', 'namespace', `${overlay}-${release}`);
+        for (const folder of [join(plane.directory, 'deploy/kubernetes'), manifests])
+          await plane.kubectl('apply', namespace, side, '-k', join(folder, overlay));
+        const applied = await plane.kubectl(
+          'get',
+          namespace,
+          'statefulset/quorate',
+          'role/quorate',
+          '-o=json',
+        );
+        assert.equal(JSON.parse(applied).items[0].spec.updateStrategy.type, 'RollingUpdate');
+        assert.doesNotMatch(applied, /emptyDir|eviction|quorate-updates-pods/);
       }
-      await apply(manifests);
-      const type = '-o=jsonpath={.spec.updateStrategy.type}';
-      assert.equal(
-        await plane.kubectl('get', `--namespace=${namespace}`, 'statefulset/quorate', type),
-        strategy,
-      );
-    }
-  });
+    });
+  }
 
   test('founds a cluster of three members', async () => {
     await plane.kubectl('apply', '-k', join(manifests, 'base'));
@@ -197,34 +174,31 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     assert.deepEqual(writer.failures, []);
   });
 
-  test('keeps its majority in an update while one pod is not ready, and finishes it afterwards', async () => {
+  test('stops only one of two pods that are deleted together', async () => {
     const before = await members(3);
-    const outdated = node.pods;
-    {
-      using _down = await node.keepDown('quorate-0');
-      await plane.kubectl('wait', 'pod/quorate-0', '--for=condition=Ready=false', '--timeout=10m');
-      await updateUntilStuckAt('quorate-0', 'rollout', 'restart', 'statefulset/quorate');
-    }
-    await awaitUpdate();
+    const [first, second] = [node.pod('quorate-2'), node.pod('quorate-0')];
+    await untilHookSays(second.name, /quorate-2 stops first/, async () =>
+      plane.kubectl('delete', 'pod', first.name, second.name, '--wait=false'),
+    );
+    await eventually('both are gone', () =>
+      assert(!node.pods.some((pod) => pod === first || pod === second)),
+    );
     assert.deepEqual(await members(3), before);
-    assert(node.pods.every((pod) => !outdated.includes(pod)));
-    await writer.progress(20);
     assert.deepEqual(writer.failures, []);
   });
 
-  test('loses only one pod to a bad image, and gets it back by an undo', async () => {
-    const before = await members(3);
-    await updateUntilStuckAt('quorate-2', 'set', 'image', 'statefulset/quorate', 'quorate=missing');
-    await plane.kubectl('rollout', 'undo', 'statefulset/quorate');
-    await awaitUpdate();
-    assert.deepEqual(await members(3), before);
-    assert.deepEqual(writer.failures, []);
+  test('lets a pod stop when the majority is lost already', async () => {
+    using _first = await node.keepDown('quorate-0');
+    using _second = await node.keepDown('quorate-1');
+    await untilHookSays('quorate-2', /need not wait: it has served nothing/, async () =>
+      plane.kubectl('delete', 'pod/quorate-2'),
+    );
   });
 
   test('keeps its members when it is scaled to 0', async () => {
     const before = await members(3);
     await plane.kubectl('scale', 'statefulset/quorate', '--replicas=0');
-    await eventually('no pod runs', () => assert.equal(node.pods.length, 0));
+    await noPodRuns();
     await scale(3);
     assert.deepEqual(await members(3), before);
   });
@@ -235,7 +209,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await writer.progress(20);
     assert.deepEqual(await members(3), before);
     await plane.kubectl('scale', 'statefulset/quorate', '--replicas=0');
-    await eventually('no pod runs', () => assert.equal(node.pods.length, 0));
+    await noPodRuns();
     await node.loseVolume('quorate-1');
     await scale(3);
     const now = await members(3);
@@ -280,7 +254,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
 
   test('grows with TLS and with users who must log in', async () => {
     await plane.kubectl('delete', '-k', join(manifests, 'base'));
-    await eventually('no pod runs', () => assert.equal(node.pods.length, 0));
+    await noPodRuns();
     for (const pod of ['quorate-0', 'quorate-1', 'quorate-2']) await node.loseVolume(pod);
     const certificates = join(plane.directory, 'certificates');
     const authority = join(plane.directory, 'authority');
@@ -315,39 +289,113 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await members(3);
   });
 
-  test('grows and shrinks with a cluster secret', async () => {
-    await plane.kubectl('delete', '--ignore-not-found', '-k', join(manifests, 'tls'));
-    await eventually('no pod runs', () => assert.equal(node.pods.length, 0));
-    for (const ordinal of [0, 1, 2, 3]) await node.loseVolume(`quorate-${ordinal}`);
-    const file = (name: string): string => join(plane.directory, name);
-    await new Guide('deploy/kubernetes/README.md', plane.directory).succeeds(
-      'quorate secret create cluster.secret\nquorate certs create --client app --cluster-secret-file cluster.secret --dir app',
-    );
-    await plane.kubectl(
-      'create',
-      'secret',
-      'generic',
-      'quorate-secret',
-      `--from-file=${file('cluster.secret')}`,
-    );
-    await plane.kubectl('apply', '-k', join(manifests, 'secret'));
-    const tls = {
-      ca: file('app/ca.crt'),
-      cert: file('app/app.crt'),
-      key: file('app/app.key'),
-      serverName: 'quorate-client.default.svc',
+  describe('the Helm chart', () => {
+    let chart: Guide;
+    let secret: string;
+    const readSecret = async () => plane.kubectl('get', 'secret/quorate-secret', '-o=jsonpath={.data}');
+    const upgrade = async (flags: string) =>
+      chart.run(`${setUp}helm upgrade quorate deploy/helm/quorate --reuse-values ${flags}`);
+    const mustUpgrade = async (flags: string) => {
+      const { code, stderr } = await upgrade(flags);
+      assert.equal(code, 0, stderr);
     };
-    client = parts.use(new QuorateClient({ endpoints: node.endpoint, timeoutMs: requestTimeoutMs, tls }));
-    for (const count of [3, 4, 3]) {
-      await plane.kubectl('scale', 'statefulset/quorate', `--replicas=${count}`);
-      await members(count);
-    }
-    for (const serverName of serviceNames('default')) {
-      await using named = new QuorateClient({
-        ...{ endpoints: node.endpoint, timeoutMs: requestTimeoutMs },
-        tls: { ...tls, serverName },
-      });
-      assert.equal((await named.members()).length, 3, serverName);
-    }
+    let install: () => Promise<string>;
+
+    test('waits for three members, and its notes lead to a client', async () => {
+      await plane.kubectl('delete', '--ignore-not-found', '-k', join(manifests, 'tls'));
+      await noPodRuns();
+      node.namespace = 'store';
+      await plane.kubectl('config', 'set-context', 'test', '--namespace=store');
+      const file = (name: string): string => join(plane.directory, 'helm', name);
+      await mkdir(file(''));
+      await symlink(join(manifests, '..'), file('deploy'));
+      chart = new Guide('deploy/helm/README.md', file(''));
+      const command = chart
+        .block('helm install')
+        .replace('shop', 'store')
+        .replace(/--set .*/, '');
+      install = async () => chart.succeeds(setUp + command);
+      const notes = await install();
+      assert.equal(
+        await plane.kubectl('get', 'statefulset/quorate', '-o=jsonpath={.status.readyReplicas}'),
+        '3',
+      );
+      secret = await readSecret();
+      await chart.succeeds(setUp + notes.match(/^ {2}.*cluster\.secret.*/gm)?.join('\n'));
+      const tls = { ca: file('certs/ca.crt'), cert: file('certs/app.crt'), key: file('certs/app.key') };
+      for (const serverName of serviceNames('store')) {
+        client = parts.use(
+          new QuorateClient({
+            endpoints: node.endpoint,
+            timeoutMs: requestTimeoutMs,
+            tls: { ...tls, serverName },
+          }),
+        );
+        assert.equal((await client.members()).length, 3, serverName);
+      }
+      await client.users.add('root', { password: 'secret' });
+      await client.users.add('app', { password: 'secret' });
+      for (const user of ['root', 'app']) await client.users.grantRole(user, 'root');
+      await client.authentication.enable();
+      writer = new BackgroundWriter(client, 'load', 1);
+      await writer.progress(20);
+    });
+
+    test('fails an atomic upgrade to a bad image, which costs one pod, and rolls back', async () => {
+      const others = [node.pod('quorate-0'), node.pod('quorate-1')];
+      const { code } = await upgrade('--atomic --timeout=20s --set image.repository=missing');
+      assert.equal(code, 1);
+      await awaitUpdate();
+      await members(3);
+      assert.equal(node.pod('quorate-2').container.image, 'quorate');
+      assert(others.every((pod) => node.pods.includes(pod)));
+      assert.deepEqual(writer.failures, []);
+    });
+
+    test('keeps the majority in an update beside a dead node, and finishes it afterwards', async () => {
+      const before = await members(3);
+      const outdated = node.pods;
+      {
+        using _dead = await node.cutPower('quorate-0');
+        await untilHookSays('quorate-2', /waiting to stop quorate-2: .*quorate-0/, async () =>
+          mustUpgrade('--set options.slow-request-threshold=1s'),
+        );
+        await writer.progress(200);
+        assert.deepEqual(node.pods, outdated);
+      }
+      await awaitUpdate();
+      assert.deepEqual(await members(3), before);
+      assert(node.pods.every((pod) => !outdated.includes(pod)));
+      assert.deepEqual(writer.failures, []);
+    });
+
+    test('grows and shrinks without a restart of the other pods', async () => {
+      const staying = [node.pod('quorate-0'), node.pod('quorate-1')];
+      for (const count of [4, 2, 3]) {
+        await mustUpgrade(`--set replicas=${count}`);
+        await members(count);
+      }
+      assert(staying.every((pod) => node.pods.includes(pod)));
+      assert.deepEqual(writer.failures, []);
+    });
+
+    test('keeps the data and the secret through an uninstall', async () => {
+      await writer.stop();
+      const before = await members(3);
+      await chart.succeeds(`${setUp}helm uninstall quorate --wait`);
+      await noPodRuns();
+      await install();
+      assert.equal(await readSecret(), secret);
+      assert.deepEqual(await members(3), before);
+      const { items } = await client.rangePage({ prefix: '' });
+      writer.assertContained(items.map((item) => `${item.keyText()}=${item.text()}`));
+    });
+
+    test('stops all pods when the namespace is deleted', async () => {
+      await untilHookSays('quorate-0', /need not wait: the namespace is deleted/, async () =>
+        plane.kubectl('delete', 'namespace/store', '--wait=false'),
+      );
+      await noPodRuns();
+    });
   });
 });

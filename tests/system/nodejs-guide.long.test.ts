@@ -221,7 +221,10 @@ test('the members of a StatefulSet talk by TLS', async (context) => {
   await guide.succeeds(onLoopback(certificates).replace(/ &&\n *kubectl .*/, ''));
   const pods = await Promise.all(
     addresses.map(async (address, ordinal) => {
-      const code = onLoopback(open).replace('0.0.0.0:2380', address).replace('/data', `data/${ordinal}`);
+      const code = onLoopback(open)
+        .replace(':2379', ':0')
+        .replace('0.0.0.0:2380', address)
+        .replace('/data', `data/${ordinal}`);
       return run(code.replaceAll('/certs/', 'certs/'), { process: { env: { NAME: `web-${ordinal}` } } });
     }),
   );

@@ -1,5 +1,4 @@
-# A stopping member asks Kubernetes whether its pod comes back, and leaves the cluster if it does not.
-# Members also evict outdated pods. They have no rights to other pods of the namespace.
+# A stopping member asks Kubernetes whether its pod comes back, and which other pods stop before it.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -16,7 +15,7 @@ rules:
     verbs: [get]
   - apiGroups: [""]
     resources: [pods]
-    resourceNames: &pods
+    resourceNames:
       - quorate-0
       - quorate-1
       - quorate-2
@@ -27,10 +26,10 @@ rules:
       - quorate-7
       - quorate-8
     verbs: [get]
+  # A Role grants this only for its own namespace.
   - apiGroups: [""]
-    resources: [pods/eviction]
-    resourceNames: *pods
-    verbs: [create]
+    resources: [namespaces]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

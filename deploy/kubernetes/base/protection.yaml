@@ -1,4 +1,4 @@
-# A drain or an update waits until the member that it has stopped before is back.
+# A drain waits until the member that it has stopped before is back.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

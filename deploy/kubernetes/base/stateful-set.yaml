@@ -2,19 +2,15 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: quorate
-  annotations:
-    # The members replace outdated pods, each only while all others are ready.
-    quorate-updates-pods: "true"
 spec:
   serviceName: quorate
   replicas: 3
   # The first member is ready only when a second one runs.
   podManagementPolicy: Parallel
-  # With Parallel, a RollingUpdate deletes a pod although another one is down, and ignores the disruption budget.
   updateStrategy:
-    type: OnDelete
-    # Removes what Kubernetes has filled in if the StatefulSet was created without a strategy.
-    rollingUpdate: null
+    type: RollingUpdate
+    rollingUpdate:
+      partition: 0
   selector:
     matchLabels:
       app.kubernetes.io/name: quorate
@@ -26,8 +22,8 @@ spec:
       serviceAccountName: quorate
       # Other services named quorate would set variables that look like options.
       enableServiceLinks: false
-      # A member that leaves the cluster may have to wait until another one is back.
-      terminationGracePeriodSeconds: 300
+      # A week, because a stopping pod may have to wait until another one is back.
+      terminationGracePeriodSeconds: 604800
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -55,6 +51,14 @@ spec:
         - name: quorate
           image: quorate
           args: [serve, --stateful-set=quorate]
+          # Kubernetes deletes a pod for an update although another one is down. The member then serves on until it is not needed.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - quorate member safe-to-stop $POD_NAME --stateful-set=quorate --wait=7d && rm -rf /data/.tmp/*
           env:
             - name: POD_NAME
               valueFrom:
@@ -77,7 +81,7 @@ spec:
             # Whoever reaches the ports may do everything. The overlay tls changes that.
             - name: QUORATE_ALLOW_PLAINTEXT
               value: "true"
-            # The members that found the cluster. Do not change them when it grows or shrinks.
+            # The members that bootstrap the cluster. Do not change them when it grows or shrinks.
             - name: QUORATE_INITIAL_CLUSTER
               value: quorate-0=http://quorate-0.quorate:2380,quorate-1=http://quorate-1.quorate:2380,quorate-2=http://quorate-2.quorate:2380
             - name: QUORATE_INITIAL_CLUSTER_STATE
@@ -103,6 +107,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 720
+            terminationGracePeriodSeconds: 30
           # It does not ask for a majority: a restart would not bring that back.
           livenessProbe:
             httpGet:
@@ -111,6 +116,8 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            # A member that hangs ignores SIGTERM.
+            terminationGracePeriodSeconds: 30
           readinessProbe:
             httpGet:
               path: /readyz
@@ -133,13 +140,10 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
-            - name: temporary
+            # Commands such as "backup verify" build a copy of the data here. An emptyDir would make "kubectl drain" refuse the pod.
+            - name: data
               mountPath: /tmp
-      volumes:
-        # Commands such as "backup verify" build a copy of the data here, so it is as large as the volume of the data.
-        - name: temporary
-          emptyDir:
-            sizeLimit: 10Gi
+              subPath: .tmp
   volumeClaimTemplates:
     - metadata:
         name: data

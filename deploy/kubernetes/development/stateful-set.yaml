@@ -4,8 +4,6 @@ metadata:
   name: quorate
 spec:
   replicas: 1
-  # One member has no majority to keep, so Kubernetes replaces its pod.
-  updateStrategy: null
   template:
     spec:
       terminationGracePeriodSeconds: 30

@@ -13,9 +13,11 @@ import { freePorts } from '../../system/harness/free-ports.ts';
 export const programs = join(import.meta.dirname, '../../../node_modules/.cache/kubernetes/bin');
 
 /** A value for `skip` of tests that need Kubernetes: false if it is installed, else a reason. */
-export const missingKubernetes: string | false = existsSync(join(programs, 'kube-apiserver'))
+export const missingKubernetes: string | false = ['kube-apiserver', 'helm'].every((name) =>
+  existsSync(join(programs, name)),
+)
   ? false
-  : `Kubernetes is not installed: micromamba create -p ${join(programs, '..')} -c conda-forge kubernetes-server kubernetes-client`;
+  : `Kubernetes is not installed: micromamba create -p ${join(programs, '..')} -c conda-forge kubernetes-server kubernetes-client kubernetes-helm`;
 
 /** These controllers make and delete the pods of a StatefulSet. The others would wait for nodes that do not exist. */
 const controllers = [
@@ -23,6 +25,7 @@ const controllers = [
   'serviceaccount-controller',
   'disruption-controller',
   'garbage-collector-controller',
+  'namespace-controller',
 ];
 
 export type ControlPlaneOptions = {

@@ -11,7 +11,6 @@ import type { PodNetwork } from './pod-network.ts';
 import type { PodResource } from './pod-resource.ts';
 import { type Mount, Pod } from './pod.ts';
 
-const pods = '/api/v1/namespaces/default/pods';
 const pauseMs = 200;
 const namesBytes = 1_024;
 
@@ -20,6 +19,8 @@ const namesBytes = 1_024;
  * containers as processes on this machine, keeps their volumes, tells whether they are ready, and gives them names.
  */
 export class NodeAgent implements AsyncDisposable {
+  /** The namespace whose pods it runs. Change it only while none runs. */
+  namespace = 'default';
   readonly #plane: ControlPlane;
   readonly #network: PodNetwork;
   readonly #running = new Map<string, Pod>();
@@ -28,6 +29,8 @@ export class NodeAgent implements AsyncDisposable {
   readonly #ready = new Set<string>();
   /** The names of the pods whose containers may not run. */
   readonly #keptDown = new Set<string>();
+  /** The names of the pods whose node has no power. */
+  readonly #dead = new Set<string>();
   readonly #service: Server;
   readonly #work: Promise<void>;
   #failure: unknown = null;
@@ -100,6 +103,19 @@ export class NodeAgent implements AsyncDisposable {
     };
   }
 
+  /** Kills a pod, and tells Kubernetes nothing more about it, until the result is disposed of. So it still counts as ready. */
+  async cutPower(name: string): Promise<Disposable> {
+    const pod = this.pod(name);
+    this.#dead.add(name);
+    await pod.destroy();
+    return {
+      [Symbol.dispose]: () => {
+        this.#dead.delete(name);
+        pod.start();
+      },
+    };
+  }
+
   logFile(pod: string): string {
     return join(this.#plane.directory, `${pod}.log`);
   }
@@ -126,7 +142,10 @@ export class NodeAgent implements AsyncDisposable {
 
   async #run(): Promise<void> {
     while (!this.#isClosed) {
-      const found = await this.#request<{ readonly items: readonly PodResource[] }>('GET', pods);
+      const found = await this.#request<{ readonly items: readonly PodResource[] }>(
+        'GET',
+        `${this.#path}/pods`,
+      );
       assert(found !== null);
       // A pod that is deleted without a grace period is gone before the agent sees it terminate.
       for (const [uid, { options }] of this.#running) {
@@ -141,9 +160,10 @@ export class NodeAgent implements AsyncDisposable {
   async #tend(resource: PodResource): Promise<void> {
     const { name, uid, deletionTimestamp } = resource.metadata;
     const pod = this.#running.get(uid);
+    if (this.#dead.has(name)) return;
     if (resource.spec.nodeName === undefined) {
       const target = { apiVersion: 'v1', kind: 'Node', name: 'this-machine' };
-      await this.#request('POST', `${pods}/${name}/binding`, { metadata: { name }, target });
+      await this.#request('POST', `${this.#path}/pods/${name}/binding`, { metadata: { name }, target });
     } else if (deletionTimestamp !== undefined) {
       this.#beginStop(resource);
     } else if (pod !== undefined) {
@@ -178,12 +198,13 @@ export class NodeAgent implements AsyncDisposable {
   async #stop({ metadata: { name, uid } }: PodResource): Promise<void> {
     const pod = this.#running.get(uid);
     this.#ready.delete(name);
+    await pod?.runPreStop();
     await pod?.stop();
     this.#running.delete(uid);
     if (pod !== undefined) this.#network.leave(pod.options.namespace);
     this.#writeNames();
     const options = { gracePeriodSeconds: 0, preconditions: { uid } };
-    await this.#request('DELETE', `${pods}/${name}`, options);
+    await this.#request('DELETE', `${this.#path}/pods/${name}`, options);
   }
 
   /** Tells Kubernetes whether the pod is ready. */
@@ -197,7 +218,7 @@ export class NodeAgent implements AsyncDisposable {
       ...{ type, status: isReady ? 'True' : 'False', lastTransitionTime: new Date().toISOString() },
     }));
     const podIP = pod.options.address;
-    await this.#request('PATCH', `${pods}/${name}/status`, {
+    await this.#request('PATCH', `${this.#path}/pods/${name}/status`, {
       status: { phase: 'Running', podIP, podIPs: [{ ip: podIP }], conditions },
     });
   }
@@ -206,12 +227,12 @@ export class NodeAgent implements AsyncDisposable {
   async #mounts({ metadata: { name, uid }, spec }: PodResource): Promise<readonly Mount[] | null> {
     const account = join(this.#plane.directory, `account-${name}`);
     await mkdir(account, { recursive: true });
-    const path = `/api/v1/namespaces/default/serviceaccounts/${spec.serviceAccountName}/token`;
+    const path = `${this.#path}/serviceaccounts/${spec.serviceAccountName}/token`;
     const granted = await this.#request<{ readonly status: { readonly token: string } }>('POST', path, {
       spec: {},
     });
     if (granted === null) return null;
-    const files = { token: granted.status.token, 'ca.crt': this.#plane.authority, namespace: 'default' };
+    const files = { token: granted.status.token, 'ca.crt': this.#plane.authority, namespace: this.namespace };
     for (const [file, content] of Object.entries(files)) await writeFile(join(account, file), content);
     const mounts = [{ from: this.#names, to: '/etc/hosts' }];
     for (const mount of spec.containers.flatMap(({ volumeMounts = [] }) => volumeMounts)) {
@@ -222,7 +243,7 @@ export class NodeAgent implements AsyncDisposable {
         continue;
       }
       const claim = volume?.persistentVolumeClaim?.claimName;
-      const from = this.#volume(claim ?? `${mount.name}-${uid}`);
+      const from = join(this.#volume(claim ?? `${mount.name}-${uid}`), mount.subPath ?? '');
       await mkdir(from, { recursive: true });
       if (volume?.secret !== undefined) await this.#writeSecret(volume.secret.secretName, from);
       await chown(from, spec.securityContext.runAsUser, spec.securityContext.runAsGroup);
@@ -232,7 +253,7 @@ export class NodeAgent implements AsyncDisposable {
   }
 
   async #writeSecret(name: string, directory: string): Promise<void> {
-    const path = `/api/v1/namespaces/default/secrets/${name}`;
+    const path = `${this.#path}/secrets/${name}`;
     const secret = await this.#request<{ readonly data: Readonly<Record<string, string>> }>('GET', path);
     for (const [file, content] of Object.entries(secret?.data ?? {})) {
       await writeFile(join(directory, file), Buffer.from(content, 'base64'));
@@ -240,7 +261,11 @@ export class NodeAgent implements AsyncDisposable {
   }
 
   #volume(claim: string): string {
-    return join(this.#plane.directory, 'volumes', claim);
+    return join(this.#plane.directory, 'volumes', this.namespace, claim);
+  }
+
+  get #path(): string {
+    return `/api/v1/namespaces/${this.namespace}`;
   }
 
   get #names(): string {
@@ -250,7 +275,7 @@ export class NodeAgent implements AsyncDisposable {
   /** Gives each pod its name in the headless service. Containers see the change, because the file stays the same. */
   #writeNames(): void {
     const lines = [...this.#running.values()].map(
-      ({ name, options }) => `${options.address} ${name}.quorate\n`,
+      ({ name, options }) => `${options.address} ${name}.${options.resource.spec.subdomain}\n`,
     );
     // The file is overwritten and never truncated, because a lookup at that moment would find no name.
     writeFileSync(this.#names, `127.0.0.1 localhost\n${lines.join('')}`.padEnd(namesBytes, '\n'), {

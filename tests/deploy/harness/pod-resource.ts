@@ -2,11 +2,13 @@
 export type PodResource = {
   readonly metadata: {
     readonly name: string;
+    readonly namespace: string;
     readonly uid: string;
     readonly deletionTimestamp?: string;
   };
   readonly spec: {
     readonly nodeName?: string;
+    readonly subdomain: string;
     readonly containers: readonly ContainerResource[];
     readonly volumes?: readonly VolumeResource[];
     readonly securityContext: { readonly runAsUser: number; readonly runAsGroup: number };
@@ -31,7 +33,12 @@ export type ContainerResource = {
     readonly httpGet: { readonly path: string; readonly port: string };
     readonly timeoutSeconds: number;
   };
-  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
+  readonly volumeMounts?: readonly {
+    readonly name: string;
+    readonly mountPath: string;
+    readonly subPath?: string;
+  }[];
+  readonly lifecycle?: { readonly preStop: { readonly exec: { readonly command: readonly string[] } } };
 };
 
 type VolumeResource = {
@@ -53,7 +60,7 @@ export function environmentOf(
   for (const { name, value, valueFrom } of env) {
     environment[name] =
       valueFrom?.fieldRef !== undefined
-        ? ({ 'metadata.name': pod.metadata.name, 'metadata.namespace': 'default' }[
+        ? ({ 'metadata.name': pod.metadata.name, 'metadata.namespace': pod.metadata.namespace }[
             valueFrom.fieldRef.fieldPath
           ] ?? '')
         : (value ?? '').replace(

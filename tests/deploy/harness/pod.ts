@@ -54,6 +54,7 @@ export class Pod {
   readonly options: PodOptions;
   readonly container: ContainerResource;
   #child: ChildProcess | null = null;
+  #hook: ChildProcess | null = null;
   #isStopping = false;
   #ended: Promise<void> = Promise.resolve();
   /** How often the container has ended by itself. */
@@ -79,14 +80,24 @@ export class Pod {
 
   /** Runs a shell script that must succeed, with the mounts and variables of the container. */
   async exec(script: string): Promise<void> {
-    const child = this.#spawn(['sh', '-c', `quorate() { ${entrypoint.join(' ')} "$@"; }; ${script}`]);
-    const [code] = await once(child, 'exit');
+    const [code] = await once(this.#shell(script), 'exit');
     assert.equal(code, 0, readFileSync(this.options.logFile, 'utf8').slice(-2_000));
+  }
+
+  /** Runs the hook `preStop` of a running container. Like a kubelet, it goes on if that fails. */
+  async runPreStop(): Promise<void> {
+    const command = this.container.lifecycle?.preStop.exec.command;
+    if (command === undefined || this.#child === null || this.#isStopping) return;
+    assert.deepEqual(command.slice(0, 2), ['sh', '-c']);
+    this.#hook = this.#shell(command[2]);
+    await once(this.#hook, 'exit');
+    this.#hook = null;
   }
 
   /** Kills the container, which is started again. */
   kill(): void {
     this.#child?.kill('SIGKILL');
+    if (this.#hook?.pid !== undefined) process.kill(-this.#hook.pid, 'SIGKILL');
   }
 
   /** Sends SIGTERM, and SIGKILL after the grace period. Resolves when the container has ended. */
@@ -109,7 +120,8 @@ export class Pod {
   /** Asks the readiness probe. */
   async isReady(): Promise<boolean> {
     const { httpGet, timeoutSeconds } = this.container.readinessProbe;
-    const port = this.container.ports?.find(({ name }) => name === httpGet.port)?.containerPort;
+    const port =
+      this.container.ports?.find(({ name }) => name === httpGet.port)?.containerPort ?? httpGet.port;
     try {
       const response = await fetch(`http://${this.options.address}:${port}${httpGet.path}`, {
         signal: AbortSignal.timeout(timeoutSeconds * 1_000),
@@ -133,7 +145,11 @@ export class Pod {
     }
   }
 
-  #spawn(command: readonly string[]): ChildProcess {
+  #shell(script: string): ChildProcess {
+    return this.#spawn(['sh', '-c', `quorate() { ${entrypoint.join(' ')} "$@"; }; ${script}`], true);
+  }
+
+  #spawn(command: readonly string[], detached = false): ChildProcess {
     const { resource, namespace, logFile, mounts, environment } = this.options;
     const { runAsUser, runAsGroup } = resource.spec.securityContext;
     const output = openSync(logFile, 'a');
@@ -145,6 +161,7 @@ export class Pod {
         ...command,
       ],
       {
+        detached,
         stdio: ['pipe', output, output],
         env: {
           ...{ PATH: process.env['PATH'] ?? '', HOME: '/' },
