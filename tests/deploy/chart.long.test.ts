@@ -34,7 +34,7 @@ function objectsOf(yaml: string) {
 describe('the Helm chart', { skip: missingKubernetes }, () => {
   test('renders the plain manifests with a cluster secret, and no Secret', () => {
     assert.deepEqual(
-      objectsOf(render()),
+      objectsOf(render('options:')),
       objectsOf(run('kubectl', ['kustomize', 'deploy/kubernetes/secret'])),
     );
   });
@@ -72,6 +72,7 @@ describe('the Helm chart', { skip: missingKubernetes }, () => {
   test('refuses wrong values by their name', () => {
     for (const [values, name] of [
       ['replicaCount: 3', /replicaCount/],
+      ['replicas:', /replicas/],
       ['replicas: 10', /replicas/],
       ['image: { tag: 1.10 }', /tag/],
       ['storage: { size: 10GB }', /size/],

@@ -91,7 +91,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            {{- range $flag, $value := mergeOverwrite (include "quorate.options" . | fromYaml) .Values.options }}
+            {{- range $flag, $value := mergeOverwrite (include "quorate.options" . | fromYaml) (.Values.options | default dict) }}
             - name: QUORATE_{{ $flag | replace "-" "_" | upper }}
               {{- /* Without toJson, a large number would get an exponent. */}}
               value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}

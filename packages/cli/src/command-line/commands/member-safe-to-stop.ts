@@ -36,6 +36,7 @@ export function addSafeToStop(member: Command, cli: Invocation): void {
       which,
       waitMs: parseDuration('--wait', options.wait, 0),
       call: { timeoutMs: parseDuration('--timeout', options.timeout ?? '5s'), signal: context.signal },
+      mayLackLogin: options.statefulSet !== undefined,
       pod: options.statefulSet === undefined ? undefined : podOf(which, options.statefulSet, context),
     }).catch(explainDenial);
     const isSafe = kind === 'safe';

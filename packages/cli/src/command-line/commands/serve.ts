@@ -190,7 +190,7 @@ function podUpdaterOf(
 ): PodUpdater {
   const dangerOf = async (which: string, signal: AbortSignal): Promise<string | null> => {
     const { awaitStopSafety } = await import('../doctor/await-stop-safety.ts');
-    const question = { which, waitMs: 0, call: { timeoutMs: 5_000, signal } };
+    const question = { which, waitMs: 0, mayLackLogin: true, call: { timeoutMs: 5_000, signal } };
     const { kind, reason } = await awaitStopSafety(cli, connectionOf(configuration), question);
     // One or two members are never safe to stop, and are updated all the same.
     return kind === 'wait' ? reason : null;

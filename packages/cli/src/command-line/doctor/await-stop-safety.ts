@@ -2,11 +2,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type CallOptions, type ClusterMember, QuorateError } from '@quorate/client';
 import { notJoinedReason } from '@quorate/protocol/internal/findings';
 import { CliError } from '../cli-error.ts';
+import { clientVariables } from '../connection/client-variables.ts';
 import type { ConnectionOptions } from '../connection/connection.ts';
 import { formatId } from '../format/units.ts';
 import type { Invocation } from '../invocation.ts';
 import { write } from '../output.ts';
 import { checkIdentity } from './identity-check.ts';
+import { lookAtReadiness } from './look-at-readiness.ts';
 import { answersItself, type Service, ServiceProbe } from './service.ts';
 import { isNamed, judgeStop, type Look, type Standing } from './stop-safety.ts';
 import type { StoppingPod } from './stopping-pod.ts';
@@ -17,6 +19,8 @@ export type StopQuestion = {
   readonly which: string;
   readonly call: CallOptions;
   readonly waitMs: number;
+  /** Whether readiness decides if the login is refused. A pod needs that, because it stops after an error. */
+  readonly mayLackLogin: boolean;
   /** Set if the member's pod is being stopped. */
   readonly pod?: StoppingPod | undefined;
 };
@@ -72,6 +76,11 @@ async function look(cli: Invocation, options: ConnectionOptions, question: LookQ
     return await examine(cli, options, question);
   } catch (error) {
     const cause = error instanceof CliError ? error.cause : error;
+    if (question.mayLackLogin && cause instanceof QuorateError && cause.code === 'unauthenticated') {
+      const endpoints = options.endpoints ?? cli.context.environment[clientVariables.endpoints] ?? '';
+      const found = await lookAtReadiness(endpoints, question.which, question.earlier);
+      if (found !== null) return found;
+    }
     // Waiting corrects neither a login nor the certificates of this command.
     const isLasting = (code: string): boolean => code === 'unknown-authority' || code === 'wrong-server-name';
     if (!(cause instanceof QuorateError) || !cause.isOutage || isLasting(cause.code)) throw error;
