@@ -20,7 +20,7 @@ The exit code is 0 if it is safe, and 4 if it has not become safe in time. It is
 
 With --stateful-set, it is the preStop hook of a pod. Pods that were deleted earlier then count as stopped. It also exits with 0 where waiting would keep no majority, as when the StatefulSet is deleted.`;
 
-const waitMaxMs = 30 * 86_400_000;
+const waitMaxDays = 30;
 
 /** `quorate member safe-to-stop` */
 export function addSafeToStop(member: Command, cli: Invocation): void {
@@ -36,7 +36,7 @@ export function addSafeToStop(member: Command, cli: Invocation): void {
     const { context } = cli;
     const { kind, reason } = await awaitStopSafety(cli, options, {
       which,
-      waitMs: parseDuration('--wait', options.wait, 0, waitMaxMs),
+      waitMs: parseDuration('--wait', options.wait, 0, waitMaxDays),
       call: { timeoutMs: parseDuration('--timeout', options.timeout ?? '5s'), signal: context.signal },
       mayLackLogin: options.statefulSet !== undefined,
       pod: options.statefulSet === undefined ? undefined : podOf(which, options.statefulSet, context),

@@ -5,11 +5,11 @@ import { usageError } from '../cli-error.ts';
  * Parses a duration such as `5s`, `500ms` or `1h30m` to milliseconds, from `minMs` to a day. A plain number means seconds.
  * `what` names it in the error.
  */
-export function parseDuration(what: string, text: string, minMs: 0 | 1 = 1): number {
+export function parseDuration(what: string, text: string, minMs: 0 | 1 = 1, maxDays = 1): number {
   const milliseconds = readDuration(text, 's');
-  if (milliseconds >= minMs && milliseconds <= 86_400_000) return milliseconds;
+  if (milliseconds >= minMs && milliseconds <= maxDays * 86_400_000) return milliseconds;
   throw usageError(
-    `${what}: ${JSON.stringify(text)} is not a duration from ${minMs}ms to 1d`,
+    `${what}: ${JSON.stringify(text)} is not a duration from ${minMs}ms to ${maxDays}d`,
     'For example: 500ms, 5s or 1m.',
   );
 }
