@@ -283,7 +283,7 @@ export const operationsMutations: readonly Mutation[] = [
     fault: 'a leader with a wrong clock dates the revisions',
     edits: [
       {
-        file: 'packages/replica/src/history/revision-times.ts',
+        file: 'packages/replica/src/time/legacy/revision-notes.ts',
         find: 'markOffsetMs(measurement)',
         replace: 'measurement.ownMs',
       },

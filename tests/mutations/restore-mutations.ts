@@ -35,31 +35,31 @@ export const restoreMutations: readonly Mutation[] = [
     fault: 'entries that were uploaded late pass for the state of a time in the gap after them',
     edits: [
       {
-        file: `${backup}/reader/state-at-time.ts`,
+        file: `${backup}/reader/legacy/state-at-time.ts`,
         find: 'stateAfterGap(this.#chains, this.#place)',
         replace: 'undefined',
       },
     ],
-    detectors: [tests(`${backup}/reader/state-at-time.test.ts`)],
+    detectors: [tests(`${backup}/reader/legacy/state-at-time.test.ts`)],
   },
   {
     name: 'restore-believes-the-next-chain',
     fault: 'the end of a chain passes for later states, because a clock that was ahead named the next chain',
     edits: [
       {
-        file: `${backup}/reader/state-at-time.ts`,
+        file: `${backup}/reader/legacy/state-at-time.ts`,
         find: 'await this.#expectNextSpanLater(before);',
         replace: '',
       },
     ],
-    detectors: [tests(`${backup}/reader/state-at-time.test.ts`)],
+    detectors: [tests(`${backup}/reader/legacy/state-at-time.test.ts`)],
   },
   {
     name: 'follower-dates-the-silence',
     fault: 'a restore by time lacks the last writes of a leader that has failed',
     edits: [
       {
-        file: 'packages/replica/src/history/revision-times.ts',
+        file: 'packages/replica/src/time/legacy/revision-notes.ts',
         find: 'this.#stall.upToDateMs : this.#heardMs',
         replace: 'this.#stall.upToDateMs : nowMs',
       },

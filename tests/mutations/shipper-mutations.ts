@@ -110,8 +110,8 @@ export const shipperMutations: readonly Mutation[] = [
   mutation(
     'backup-believes-a-jump',
     'a member that has seen its date jump marks no doubt',
-    ['../time/date-policies', 'if (hasJumped && atMs - this.#doubtedSinceMs < probationMs) return;', ''],
-    simulate(2, '--scenario', 'date-skipped-in-service'),
+    ['../time/legacy/backup-date', 'if (hasJumped && atMs - this.#doubtedSinceMs < probationMs) return;', ''],
+    tests(`${folder}/restore-by-time.long.test.ts`),
   ),
   mutation(
     'backup-removes-early',

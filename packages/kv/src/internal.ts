@@ -34,6 +34,7 @@ export { type EventsFormat, SharedEvents } from './watch/shared-events.ts';
 export { queueOf } from './watch/watch-stream.ts';
 export { emptiedLeaseFinders, emptiedLeaseOf } from './leases/emptied-lease-of.ts';
 export { givesTtl } from './commands/dated-commands.ts';
-export { hasStaleReport, lineageOf, standingStaleReports } from './cluster/cluster-tables-of.ts';
+export { hasStaleReport, lineageOf, logClockOf, standingStaleReports } from './cluster/cluster-tables-of.ts';
 export { extendLineage } from './cluster/term-table.ts';
 export { termStartIn } from './commands/command.ts';
+export { type Timestamp, timestampIn, timestampsVersion, withTimestamp } from './commands/timestamp.ts';

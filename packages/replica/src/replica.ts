@@ -43,6 +43,8 @@ import { SessionService } from './sessions/session-service.ts';
 import { chainCheckers } from './shipper/chain-check.ts';
 import { Shipper } from './shipper/shipper.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
+import { RevisionNotes } from './time/legacy/revision-notes.ts';
+import { Timestamps } from './time/timestamps.ts';
 import { ClusterDate } from './time/cluster-date.ts';
 import { ExpiryDate } from './time/date-policies.ts';
 import { LogTimes, logTimes } from './timing/log-times.ts';
@@ -78,7 +80,7 @@ export class Replica {
   readonly #membership: Membership;
   readonly #leadership: Leadership;
   readonly #shipper: Shipper | null;
-  readonly #times: RevisionTimes;
+  readonly #notes: RevisionNotes;
   readonly #snapshots: Snapshots;
   readonly #reports = new Reports();
   #closing: Promise<void> | null = null;
@@ -139,10 +141,13 @@ export class Replica {
     staleAlarms.set(this, staleAlarm);
     driver.add(staleAlarm);
     const date = new ClusterDate(driver);
+    const timestamps = new Timestamps(driver, date);
+    driver.timestamper = timestamps;
+    driver.add(timestamps);
     this.#shipper =
       options.backup === undefined
         ? null
-        : new Shipper(driver, date, options.backup, { alarm: staleAlarm, history });
+        : new Shipper(driver, date, options.backup, { alarm: staleAlarm, history, timestamps });
     const snapshots = new Snapshots(driver, this.#shipper);
     this.#snapshots = snapshots;
     this.#membership = new Membership(driver);
@@ -174,11 +179,12 @@ export class Replica {
     driver.add(this.fastWrites);
     driver.add(new ForwardedWrites(driver));
     driver.add(this.#reports);
-    this.#times = new RevisionTimes(driver, date);
-    this.revisionTimes = this.#times;
-    driver.add(this.#times);
+    this.#notes = new RevisionNotes(driver, date, timestamps);
+    driver.add(this.#notes);
+    const revisionTimes = new RevisionTimes(driver, timestamps, this.#notes);
+    this.revisionTimes = revisionTimes;
     if (options.retention !== undefined)
-      driver.add(new HistoryRetention(driver, date, this.#times, options.retention));
+      driver.add(new HistoryRetention(driver, date, revisionTimes, options.retention));
     driver.add(this.clusterVersion);
     driver.add(new PredecessorGate(driver));
     const turns = new TransactionTurns(driver.clock);
@@ -307,7 +313,7 @@ export class Replica {
 
   async #close(): Promise<void> {
     if (this.#shipper !== null) await this.#shipper.drain();
-    this.#times.flush();
+    this.#notes.flush();
     const compaction = this.#driver.isStopped ? null : this.#snapshots.compactOverdue();
     if (compaction !== null) await compaction;
     await this.#driver.close();

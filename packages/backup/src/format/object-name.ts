@@ -29,7 +29,16 @@ export type SnapshotObject = ChainId &
 
 /** The log entries from `firstIndex` through `index`. `previousLink` is the link before them. */
 export type SegmentObject = ChainId &
-  ChainPoint & { readonly kind: 'segment'; readonly firstIndex: number; readonly previousLink: number };
+  ChainPoint & {
+    readonly kind: 'segment';
+    readonly firstIndex: number;
+    readonly previousLink: number;
+    /** Only if its timestamps go back. */
+    readonly range?: TimeRange;
+  };
+
+/** The lowest and the highest of some timestamps. */
+export type TimeRange = { readonly lowMs: number; readonly highMs: number };
 
 /** What the name of an object says (FORMAT.md, "Names"). */
 export type BackupObject = SnapshotObject | SegmentObject;
@@ -39,7 +48,7 @@ const chainPattern = String.raw`([0-9a-f]{16})/(${time}-[0-9a-f]{8})/`;
 const pointPattern = String.raw`(\d{16})-r(\d{1,16})-(${time})-([0-9a-f]{8})`;
 const snapshotPattern = new RegExp(String.raw`^${chainPattern}snapshots/${pointPattern}\.snapshot$`);
 const segmentPattern = new RegExp(
-  String.raw`^${chainPattern}segments/${pointPattern}-(\d{1,16})-([0-9a-f]{8})\.segment$`,
+  String.raw`^${chainPattern}segments/${pointPattern}-(\d{1,16})-([0-9a-f]{8})(?:-(${time})-(${time}))?\.segment$`,
 );
 
 /** Names a chain by its start, so that chains sort by age, and by a random integer below 2^32. */
@@ -78,14 +87,17 @@ export function objectName(object: BackupObject): string {
   const { kind, index, revision, wallMs, link } = object;
   const end = `${String(index).padStart(16, '0')}-r${revision}-${formatTime(wallMs)}-${hex(link, 8)}`;
   const start = kind === 'segment' ? `-${object.firstIndex}-${hex(object.previousLink, 8)}` : '';
-  return `${chainPrefix(object, kind)}${end}${start}.${kind}`;
+  const range = kind === 'segment' ? object.range : undefined;
+  const times = range === undefined ? '' : `-${formatTime(range.lowMs)}-${formatTime(range.highMs)}`;
+  return `${chainPrefix(object, kind)}${end}${start}${times}.${kind}`;
 }
 
 /** Returns null for a name that `objectName` does not make. */
 export function parseObjectName(name: string): BackupObject | null {
   const match = segmentPattern.exec(name) ?? snapshotPattern.exec(name);
   if (match === null) return null;
-  const [, cluster, chain = '', index, revision, at = '', link, firstIndex, previousLink] = match;
+  const [, cluster, chain = '', index, revision, at = '', link, firstIndex, previousLink, low, high = ''] =
+    match;
   const end = {
     clusterId: BigInt(`0x${cluster}`),
     chain,
@@ -103,6 +115,7 @@ export function parseObjectName(name: string): BackupObject | null {
           ...end,
           firstIndex: Number(firstIndex),
           previousLink: Number(`0x${previousLink}`),
+          ...(low !== undefined && { range: { lowMs: parseTime(low), highMs: parseTime(high) } }),
         };
   if (object.kind === 'segment' && object.firstIndex > object.index) return null;
   return objectName(object) === name ? object : null;

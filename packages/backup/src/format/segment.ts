@@ -1,9 +1,10 @@
 import { decodeCommand, type DecodedCommand, isAuthChange, type StoreEntry } from '@quorate/kv';
+import { timestampIn } from '@quorate/kv/internal';
 import { assert, type Entry } from '@quorate/raft';
 import { crc32 } from '@quorate/storage/internal';
 import { BackupError, damagedObject } from './backup-error.ts';
 import type { Bucket } from './bucket.ts';
-import { type ChainId, type Mark, objectName, type SegmentObject } from './object-name.ts';
+import { type ChainId, type Mark, objectName, type SegmentObject, type TimeRange } from './object-name.ts';
 import type { Sealer } from './sealer.ts';
 
 /**
@@ -13,7 +14,12 @@ import type { Sealer } from './sealer.ts';
 export type SegmentMark = Mark & { readonly earliestMs?: number };
 
 /** Consecutive entries, at least one. The marks ascend, and the last one is that of the last entry. */
-export type Segment = { readonly entries: readonly StoreEntry[]; readonly marks: readonly SegmentMark[] };
+export type Segment = {
+  readonly entries: readonly StoreEntry[];
+  readonly marks: readonly SegmentMark[];
+  /** For its name: see `SegmentObject`. */
+  readonly range?: TimeRange;
+};
 
 /** The most bytes of an encoded segment, which is held in memory. It has room for the largest entry. */
 export const segmentMaxBytes = 64 * 1024 * 1024;
@@ -48,11 +54,38 @@ export function linkAfter(previousLink: number, entries: readonly StoreEntry[]):
   return link;
 }
 
+/** Dates the marks from the entry `sinceIndex` on by the timestamps in the log. `previous` is the mark before the segment. */
+export function withLoggedTimes({ entries, marks }: Segment, previous: Mark, sinceIndex: number): Segment {
+  let { wallMs } = previous;
+  const range = { lowMs: wallMs, highMs: wallMs };
+  let isInOrder = true;
+  const dated: SegmentMark[] = [];
+  for (const [at, mark] of marks.entries()) {
+    const fromIndex = (marks[at - 1] ?? previous).index;
+    if (mark.index < sinceIndex) {
+      dated.push(mark);
+      continue;
+    }
+    let earliestMs = fromIndex + 1 < sinceIndex ? (mark.earliestMs ?? 0) : Infinity;
+    for (const { index, data } of entries.slice(fromIndex - previous.index, mark.index - previous.index)) {
+      if (index < sinceIndex) continue;
+      const nextMs = timestampIn(data)?.wallMs ?? wallMs;
+      isInOrder &&= nextMs >= wallMs;
+      wallMs = nextMs;
+      earliestMs = Math.min(earliestMs, wallMs);
+      range.lowMs = Math.min(range.lowMs, wallMs);
+      range.highMs = Math.max(range.highMs, wallMs);
+    }
+    dated.push({ ...mark, wallMs, earliestMs });
+  }
+  return { entries, marks: dated, ...(!isInOrder && { range }) };
+}
+
 /** Encodes entries of `toBackupEntry` (FORMAT.md, "Segment"). Seal `bytes`, and store them as `objectName(object)`. */
 export function encodeSegment(
   { clusterId, chain }: ChainId,
   previousLink: number,
-  { entries, marks }: Segment,
+  { entries, marks, range }: Segment,
 ): { readonly object: SegmentObject; readonly bytes: Uint8Array } {
   const [first, end] = [entries[0], marks.at(-1)];
   assert(first !== undefined && end !== undefined, 'a segment has an entry and a mark');
@@ -80,7 +113,15 @@ export function encodeSegment(
   const link = crc32(bytes.subarray(entriesAt), previousLink);
   const point = { index: end.index, revision: end.revision, wallMs: Math.floor(end.wallMs), link };
   return {
-    object: { kind: 'segment', clusterId, chain, ...point, firstIndex: first.index, previousLink },
+    object: {
+      kind: 'segment',
+      clusterId,
+      chain,
+      ...point,
+      firstIndex: first.index,
+      previousLink,
+      ...(range && { range }),
+    },
     bytes,
   };
 }

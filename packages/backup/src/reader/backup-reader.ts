@@ -10,13 +10,16 @@ import {
   compareMark,
   filterChains,
   offer,
+  spansByAge,
   type Target,
   withinHistory,
 } from './choose-span.ts';
 import { throwIfExpired } from './explain-expiry.ts';
+import { precisionMs } from './legacy/logged-times.ts';
+import { stateAtTime } from './legacy/state-at-time.ts';
 import { followLine } from './lineage.ts';
+import { locateTime } from './locate-time.ts';
 import { Replay, type ReplayObserver } from './replay.ts';
-import { stateAtTime } from './state-at-time.ts';
 import { StoreAside } from './store-aside.ts';
 
 /** A state that a backup has. */
@@ -25,6 +28,8 @@ export type Moment = ChainSpan & {
   readonly point: ChainPoint;
   /** If the state is between two marks: the segment whose next writes lead to its revision. */
   readonly rest: { readonly segment: ReadSegment; readonly revision: number } | null;
+  /** Set for a time whose `point.revision` is that of a much earlier state. See `BackupReader.revisionOf`. */
+  readonly isRevisionOld?: boolean;
 };
 
 /** Reads a continuous backup, as it was listed at the start. All methods reject with a BackupError or a BucketError. */
@@ -44,11 +49,35 @@ export class BackupReader {
     return filterChains(this.catalog, this.source.bucket.url, this.#filter);
   }
 
-  /** Finds the state of a target. For a time, see `point.revision`; a time whose state is not known is refused. */
+  /** Finds the state of a target. A time whose state is not known is refused. */
   async locate(target: Target): Promise<Moment> {
     const chains = followLine(this.catalog, this.chains(), this.#filter, target, this.source.nowMs);
+    if (target.kind !== 'time') return this.#locateIn(chooseSpan(chains, target), target);
+    const found = await locateTime(this.source, chains, anchorOf(chains, target), target.wallMs);
+    if (found === null) return this.#locateInOlderFormat(chains, target);
+    const {
+      place,
+      index,
+      wallMs,
+      marks: [low, high],
+    } = found;
+    const moment = await this.#locateIn(place, { kind: 'index', index });
+    const isRevisionOld = low.revision < high.revision && Math.abs(target.wallMs - low.wallMs) > precisionMs;
+    return { ...moment, point: { ...moment.point, wallMs }, isRevisionOld };
+  }
+
+  /** The revision of a time's moment, within 200 ms. If no mark is that near, as after a restart, it builds the state. */
+  async revisionOf(moment: Moment, observer: ReplayObserver): Promise<number> {
+    if (moment.isRevisionOld !== true) return moment.point.revision;
+    await using aside = await this.openStore(moment, observer);
+    return aside.store.revision;
+  }
+
+  async #locateInOlderFormat(
+    chains: readonly Chain[],
+    target: Target & { readonly kind: 'time' },
+  ): Promise<Moment> {
     const place = chooseSpan(chains, target);
-    if (target.kind !== 'time') return this.#locateIn(place, target);
     const own = withinHistory(chains, place.chain);
     const { index, revision, wallMs } = await stateAtTime(this.source, own, place, target.wallMs).catch(
       (error: unknown) => {
@@ -119,6 +148,17 @@ export class BackupReader {
       await throwIfExpired(this, moment.chain, point.index, error);
       throw withAlternative(error, moment, replay.reached);
     }
+  }
+}
+
+/** A span of the log in which to look for a time. Timestamps that go back can reach a time that the ends of no span enclose. */
+function anchorOf(chains: readonly Chain[], target: Target): ChainSpan {
+  try {
+    return chooseSpan(chains, target);
+  } catch (error) {
+    const newest = spansByAge(chains).at(-1);
+    if (newest !== undefined && error instanceof BackupError && error.code === 'moment') return newest;
+    throw error;
   }
 }
 

@@ -1,4 +1,4 @@
-import { type Advice, advice, flag, flags, joinAdvice } from '@quorate/protocol/internal';
+import { type Advice, advice, flag, flags } from '@quorate/protocol/internal';
 import { BackupError } from '../format/backup-error.ts';
 import type { Catalog, Chain, Span } from '../format/catalog.ts';
 import { haveOtherHistories } from '../format/history-record.ts';
@@ -47,28 +47,11 @@ export function offer({ chain }: Chain, mark: Mark): Advice {
   return advice`${describeMark(mark)}, with ${flags({ chain, index: mark.index })}`;
 }
 
-/** Refuses a time, and offers the states on both sides of it. `mayPrecede` says that it may be before all of the backup. */
-export function unknownMoment(
-  chain: Chain,
-  wallMs: number,
-  reason: 'clocks' | 'unrecorded',
-  sides: readonly { readonly revision: number; readonly index?: number; readonly chain?: string }[],
-  mayPrecede = false,
-): BackupError {
-  const why =
-    reason === 'clocks'
-      ? 'the clocks that dated the backup disagree'
-      : 'the times of the changes around it were not recorded';
-  const offers = sides
-    .toSorted((a, b) => a.revision - b.revision)
-    .map(
-      ({ revision, index, chain: name = chain.chain }) =>
-        advice`revision ${revision}, with ${flags({ chain: name, ...(index === undefined ? { revision } : { index }) })}`,
-    );
-  const opening = mayPrecede ? 'It may be before the oldest backup. If not, on' : 'On';
+/** Refuses a time for which the backup lacks the writes. */
+export function inGap(chains: readonly Chain[], wallMs: number): BackupError {
   return new BackupError(
     'moment',
-    advice`the state at ${new Date(wallMs).toISOString()} is not known: ${why}. ${opening} its two sides are ${joinAdvice(offers, ', and ')}`,
+    `${new Date(wallMs).toISOString()} is in a gap of the backup. ${restorable(chains)}`,
   );
 }
 
@@ -198,6 +181,13 @@ export function spansAround(chains: readonly Chain[], place: ChainSpan): readonl
     .toSorted((a, b) => a.span.start.index - b.span.start.index);
 }
 
+/** `spansAround`, without those of a copy of the cluster, which has other entries at the same indexes. */
+export function spansOfOneLog(chains: readonly Chain[], place: ChainSpan): readonly ChainSpan[] {
+  return spansAround(chains, place).filter(
+    ({ chain }) => isSameHistory(chain, place.chain, chains) || !shareEntries(chain, place.chain),
+  );
+}
+
 /** The next state after a span, if writes are missing between them. Throws a BackupError if none after the gap can be restored. */
 export function stateAfterGap(chains: readonly Chain[], place: ChainSpan): Span['start'] | undefined {
   // A new leader may have continued the chain that this one had replaced.
@@ -249,7 +239,8 @@ function unrivalled(
   );
 }
 
-function expectNothingLater(chains: readonly Chain[], { chain, span }: ChainSpan): void {
+/** Throws a BackupError `missing` if there are entries after a span that no snapshot leads to. */
+export function expectNothingLater(chains: readonly Chain[], { chain, span }: ChainSpan): void {
   const { end } = span;
   // The dates of a span may go back, so its end need not have the latest. Another history does not show what has passed.
   const isPassed = (other: Chain, segment: Mark): boolean =>
@@ -276,7 +267,7 @@ function expectNothingLater(chains: readonly Chain[], { chain, span }: ChainSpan
   }
 }
 
-function spansByAge(chains: readonly Chain[]): readonly ChainSpan[] {
+export function spansByAge(chains: readonly Chain[]): readonly ChainSpan[] {
   // A chain is named after all earlier ones, whatever the clock says.
   return chains
     .toSorted((a, b) => chainStartMs(a.chain) - chainStartMs(b.chain))

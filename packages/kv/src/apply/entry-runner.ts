@@ -15,7 +15,10 @@ type EntryId = { readonly index: number; readonly term: number };
 
 /** An entry that deletes more keys than one slice may. */
 type LargeEntry = EntryId &
-  Pick<ApplyResult, 'requestId' | 'command'> & { readonly execution: SlicedRead<CommandOutcome> };
+  Pick<ApplyResult, 'requestId' | 'command'> & {
+    readonly execution: SlicedRead<CommandOutcome>;
+    readonly revision: number;
+  };
 
 /**
  * Executes log entries in their order, a slice at a time. A slice has either whole entries, which together delete few keys,
@@ -46,7 +49,7 @@ export class EntryRunner {
   /** Executes the next slice, and returns the results of the commands that it has completed. */
   run(entries: readonly StoreEntry[], receiver: AnswerReceiver): readonly ApplyResult[] {
     if (this.#large !== null) return this.#continue(this.#large);
-    const { map } = this.#tables;
+    const { map, times } = this.#tables;
     const results: ApplyResult[] = [];
     const reader = Reader.live(map, answersMaxBytes);
     let keysLeft = map.sliceKeys;
@@ -56,31 +59,34 @@ export class EntryRunner {
       if (data !== null) {
         const command = decoded ?? decodeCommand(data);
         const { requestId } = command;
+        const { revision } = map;
         const keys = deletionSize(map, command.body, keysLeft);
         const isLarge = keys > keysLeft;
         if (isLarge && results.length > 0) break;
         const isAwaited = receiver.awaits(requestId);
         const execution = this.executor.execute(command, { term, reader, isAwaited, isLarge });
         if (isLarge) {
-          this.#large = { index, term, requestId, command, execution };
+          this.#large = { index, term, requestId, command, execution, revision };
           break;
         }
         keysLeft -= keys;
         results.push(this.#withEndedLeases({ index, requestId, command, outcome: readAtOnce(execution) }));
+        times.applied(index, command.timestampMs, revision, map.revision);
       }
       this.#applied = { index, term };
     }
     return results;
   }
 
-  #continue({ index, term, requestId, command, execution }: LargeEntry): readonly ApplyResult[] {
-    const { map } = this.#tables;
+  #continue({ index, term, requestId, command, execution, revision }: LargeEntry): readonly ApplyResult[] {
+    const { map, times } = this.#tables;
     map.isPaused = false;
     const step = execution.next();
     if (step.done !== true) {
       map.isPaused = true;
       return [];
     }
+    times.applied(index, command.timestampMs, revision, map.revision);
     this.#large = null;
     this.#applied = { index, term };
     return [this.#withEndedLeases({ index, requestId, command, outcome: step.value })];

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { AlarmType, type Lineage, type StaleReport } from '@quorate/protocol';
+import type { LogClock, TimeTable } from '../time/time-table.ts';
 import type { AlarmTable } from './alarm-table.ts';
 import type { TermTable } from './term-table.ts';
 
-type ClusterTables = { readonly alarms: AlarmTable; readonly terms: TermTable };
+type ClusterTables = { readonly alarms: AlarmTable; readonly terms: TermTable; readonly times: TimeTable };
 
 /** For each Store, the tables that it has no methods for, because that class is public. */
 export const clusterTables = new WeakMap<object, ClusterTables>();
@@ -11,6 +12,11 @@ export const clusterTables = new WeakMap<object, ClusterTables>();
 /** The starts of the latest terms that a Store has applied. */
 export function lineageOf(store: object): Lineage {
   return tablesOf(store).terms.lineage;
+}
+
+/** The timestamps that a Store has applied in this cluster. Null before the first. */
+export function logClockOf(store: object): Readonly<LogClock> | null {
+  return tablesOf(store).times.clock;
 }
 
 /** Whether a Store has applied the report with this id. Its alarm may be cleared by now. */

@@ -9,6 +9,7 @@ import {
   TxnRequest,
 } from '@quorate/protocol';
 import { clusterVersionMax, versionOfCommand, versionOfKind } from './cluster-version.ts';
+import { timestampsVersion } from './timestamp.ts';
 import { thisMember } from './this-member.ts';
 
 const list = readFileSync(new URL('../../../protocol/command-fields.txt', import.meta.url), 'utf8');
@@ -19,10 +20,13 @@ const listed = Object.fromEntries(
       .map((field) => [field.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()), Number(version)]),
   ),
 );
-const { requestId, session, author, byMember, dateMs, ...kinds } = listed;
+const { requestId, session, author, byMember, dateMs, timestampMs, clockStepMs, isFirstTimestamp, ...kinds } =
+  listed;
 
 test('each kind of command has the version that the list of fields gives it', () => {
   assert.deepEqual(versionOfKind, kinds);
+  for (const version of [timestampMs, clockStepMs, isFirstTimestamp])
+    assert.equal(version, timestampsVersion);
   assert.ok(Math.max(...Object.values(listed)) <= clusterVersionMax);
 });
 

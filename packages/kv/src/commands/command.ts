@@ -116,6 +116,8 @@ export type DecodedCommand = {
   readonly session: SessionStamp | null;
   readonly author: Author | null;
   readonly dateMs?: number | undefined;
+  /** When the leader logged this command, and the following ones that have no timestamp. */
+  readonly timestampMs?: number | undefined;
 };
 
 /**
@@ -123,7 +125,7 @@ export type DecodedCommand = {
  * skipped the entry would differ from the others.
  */
 export function decodeCommand(data: Uint8Array): DecodedCommand {
-  const { requestId, body, session, author = null, byMember, dateMs } = Command.decode(data);
+  const { requestId, body, session, author = null, byMember, dateMs, timestampMs } = Command.decode(data);
   if (body === undefined) {
     throw new Error('the log holds a command of a kind that this release does not know');
   }
@@ -132,11 +134,13 @@ export function decodeCommand(data: Uint8Array): DecodedCommand {
       `the cluster has version ${body.raiseVersion.version}, and this release understands up to ${clusterVersionMax}: upgrade this member`,
     );
   }
-  const command = {
+  const command: { -readonly [Field in keyof DecodedCommand]: DecodedCommand[Field] } = {
     requestId: requestId ?? null,
     body,
     session: session ?? null,
     author: byMember ? thisMember : author,
   };
-  return dateMs === undefined ? command : { ...command, dateMs };
+  if (dateMs !== undefined) command.dateMs = dateMs;
+  if (timestampMs !== undefined) command.timestampMs = timestampMs;
+  return command;
 }

@@ -12,7 +12,7 @@ import {
   startChunk,
 } from './snapshot-encoder.ts';
 import { decodeState, encodeState, type StoreState } from '../store-state.ts';
-import { defaultRetentionName } from '../time/time-table.ts';
+import { defaultRetentionName, logClockName } from '../time/time-table.ts';
 
 /** The metadata that describes the source's cluster and log, and not its data. */
 const namesOfSource: ReadonlySet<string> = new Set([
@@ -20,6 +20,7 @@ const namesOfSource: ReadonlySet<string> = new Set([
   staleReportsEntryName,
   termsEntryName,
   defaultRetentionName,
+  logClockName,
 ]);
 
 /** The figures of a snapshot's content. */

@@ -64,3 +64,22 @@ test('marks are bounded, and their gaps stay small for their age, also after a w
     assert(left <= (count - revision) / 100, `${left} revisions are left out before ${revision}`);
   }
 });
+
+test('a table that is restored from its commits goes on like one that has run through', () => {
+  const [through, restarted] = [new TimeTable(), new TimeTable()];
+  const stored = new Map();
+  let writtenBytes = 0;
+  for (let index = 1; index <= 3000; index += 1) {
+    for (const table of [through, restarted])
+      table.applied(index, index % 5 === 0 ? undefined : 17 * index, index, index + 1);
+    for (const fact of restarted.takeMetadata().facts) {
+      stored.set(fact.name, fact);
+      writtenBytes += fact.content.length;
+    }
+    if (index % 101 === 0) restarted.restore([...stored.values()]);
+  }
+  assert.deepEqual(restarted.facts(), through.facts());
+  assert.deepEqual([...stored.values()], through.facts());
+  assert.deepEqual(through.marks.at(-1), { revision: 3001, dateMs: 17 * 2999 });
+  assert(writtenBytes < 3000 * 300, `${writtenBytes} bytes`);
+});

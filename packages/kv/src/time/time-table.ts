@@ -4,18 +4,38 @@ import type { Fact } from '../engine/engine.ts';
 import { type PlacedMark, Timeline } from './timeline.ts';
 
 const marksName = 'time-marks';
+const recentMarksName = 'recent-time-marks';
+/** The metadata entry of a `LogClock`. */
+export const logClockName = 'log-clock';
 /** The metadata entry that exists if the cluster was founded with the default retention. */
 export const defaultRetentionName = 'default-retention';
 
-/** What the state machine knows of the age of its history. It never reads a clock: the leader logs the marks. */
+/** Revisions that last for a shorter time are not all marked. A change of this needs a cluster version. */
+const gapMinMs = 20;
+/** Marks move in blocks of this size out of the entry of the recent ones, so that most commits need not write them all. */
+const blockMarks = 64;
+
+/** The index of the first entry with a timestamp, and the newest timestamp. */
+export type LogClock = { readonly sinceIndex: number; wallMs: number };
+
+/** The one record of revisions and their timestamps. It never reads a clock: the leader logs the timestamps. */
 export class TimeTable {
+  clock: LogClock | null = null;
   #timeline = new Timeline();
+  /** With a `clock`: the current revision and its timestamp, which are not in the timeline yet. */
+  #latest: PlacedMark = origin;
+  /** Whether the newest marks are stored apart, which no release before the timestamps reads. */
+  #isSplit = false;
+  /** The last mark of `time-marks` as the engine has it, and their number. */
+  #stored: { readonly last: PlacedMark | undefined; readonly count: number } | null = null;
   #hasDefaultRetention = false;
   #isChanged = false;
 
   /** When revisions were the latest, the oldest revision first. Dates may go back, because clocks may be wrong. */
   get marks(): readonly Readonly<TimeMark>[] {
-    return this.#timeline.marks;
+    const { marks } = this.#timeline;
+    if (this.clock === null) return marks;
+    return [...marks, this.#latest, { revision: this.#latest.revision, dateMs: this.clock.wallMs }];
   }
 
   /** Whether old history is compacted although no option asks for it. False for upgraded and restored stores. */
@@ -25,13 +45,38 @@ export class TimeTable {
 
   /** Restores the table from an engine's metadata. Throws an EngineError. */
   restore(facts: readonly Fact[]): void {
-    const content = facts.find(({ name }) => name === marksName)?.content;
-    this.#timeline = new Timeline(content === undefined ? [] : decodeMarks(content));
+    const [older, recent, clock] = [marksName, recentMarksName, logClockName].map((name) =>
+      facts.find((fact) => fact.name === name),
+    );
+    const marks = [older, recent].flatMap((fact) => (fact === undefined ? [] : decodeMarks(fact)));
+    this.clock = clock === undefined ? null : decodeClock(clock);
+    if (clock !== undefined) this.#latest = marks.pop() ?? origin;
+    this.#timeline = new Timeline(marks);
+    this.#isSplit = recent !== undefined;
+    this.#stored = null;
     this.#hasDefaultRetention = facts.some(({ name }) => name === defaultRetentionName);
     this.#isChanged = false;
   }
 
-  /** Ignores marks above `revision`, the current one. */
+  /** Notes a command that has led from the revision `before` to `revision`. */
+  applied(index: number, timestampMs: number | undefined, before: number, revision: number): void {
+    if (timestampMs !== undefined) {
+      if (this.clock === null) this.#latest = { revision: before, dateMs: timestampMs, elapsedMs: 0 };
+      this.clock ??= { sinceIndex: index, wallMs: timestampMs };
+      this.clock.wallMs = timestampMs;
+      this.#isSplit = this.#isChanged = true;
+    }
+    if (this.clock === null || revision === before) return;
+    const dateMs = this.clock.wallMs;
+    if (Math.abs(dateMs - (this.#timeline.marks.at(-1)?.dateMs ?? 0)) >= gapMinMs) {
+      this.#timeline.add(this.#latest);
+      this.#timeline.add({ revision: before, dateMs });
+    }
+    this.#latest = { revision, dateMs, elapsedMs: 0 };
+    this.#isChanged = true;
+  }
+
+  /** For the command `markTimes`. Ignores marks above `revision`, the current one. */
   mark(marks: readonly TimeMark[], revision: number): void {
     for (const mark of marks) if (mark.revision <= revision) this.#timeline.add(mark);
     this.#isChanged = true;
@@ -42,19 +87,39 @@ export class TimeTable {
     this.#isChanged = true;
   }
 
-  facts(): readonly Fact[] {
+  facts(hasOlderMarks = true): readonly Fact[] {
+    const { clock } = this;
     const { marks } = this.#timeline;
-    return [
-      ...(this.#hasDefaultRetention ? [{ name: defaultRetentionName, content: Uint8Array.of(1) }] : []),
-      ...(marks.length > 0 ? [{ name: marksName, content: encodeMarks(marks) }] : []),
-    ];
+    const count = this.#olderCount;
+    const facts: Fact[] = [];
+    if (this.#hasDefaultRetention) facts.push({ name: defaultRetentionName, content: Uint8Array.of(1) });
+    if (hasOlderMarks && (count > 0 || this.#isSplit))
+      facts.push({ name: marksName, content: encodeMarks(marks.slice(0, count)) });
+    const latest = clock === null ? [] : [{ ...this.#latest, elapsedMs: marks.at(-1)?.elapsedMs ?? 0 }];
+    if (this.#isSplit)
+      facts.push({ name: recentMarksName, content: encodeMarks([...marks.slice(count), ...latest]) });
+    if (clock !== null) {
+      const content = new BinaryWriter().uint64(clock.sinceIndex).uint64(clock.wallMs).finish();
+      facts.push({ name: logClockName, content });
+    }
+    return facts;
   }
 
   /** What has changed since the last call, for the engine. */
   takeMetadata(): MetadataChanges {
-    const facts = this.#isChanged ? this.facts() : [];
+    if (!this.#isChanged) return { facts: [], removedFacts: [] };
+    const count = this.#olderCount;
+    const last = this.#timeline.marks[count - 1];
+    // Marks are only added at the end or removed, so the same mark at the same position has the same ones before it.
+    const facts = this.facts(this.#stored?.count !== count || this.#stored.last !== last);
+    this.#stored = count > 0 || this.#isSplit ? { last, count } : null;
     this.#isChanged = false;
     return { facts, removedFacts: [] };
+  }
+
+  get #olderCount(): number {
+    const { length } = this.#timeline.marks;
+    return this.#isSplit ? length - (length % blockMarks) : length;
   }
 }
 
@@ -72,7 +137,7 @@ function encodeMarks(marks: readonly PlacedMark[]): Uint8Array {
   return writer.finish();
 }
 
-function decodeMarks(content: Uint8Array): PlacedMark[] {
+function decodeMarks({ name, content }: Fact): PlacedMark[] {
   const reader = new BinaryReader(content);
   const marks: PlacedMark[] = [];
   try {
@@ -85,7 +150,16 @@ function decodeMarks(content: Uint8Array): PlacedMark[] {
       });
     }
   } catch (error) {
-    throw invalidMetadata(marksName, error);
+    throw invalidMetadata(name, error);
   }
   return marks;
+}
+
+function decodeClock({ name, content }: Fact): LogClock {
+  const reader = new BinaryReader(content);
+  try {
+    return { sinceIndex: reader.uint64Number(), wallMs: reader.uint64Number() };
+  } catch (error) {
+    throw invalidMetadata(name, error);
+  }
 }

@@ -20,7 +20,7 @@ import { Applier } from './applier.ts';
 import { ClientRequests } from './client-requests.ts';
 import { CommitNotices, withPatience } from './commit-notices.ts';
 import { logEvent } from './event-log.ts';
-import { type Feature, noKeys, type ReadKeys } from './feature.ts';
+import { type Feature, noKeys, type ReadKeys, type Timestamper } from './feature.ts';
 import { LogReader } from './log-reader.ts';
 import { memberName } from './member-name.ts';
 import { MessageCheck } from './message-check.ts';
@@ -69,7 +69,11 @@ export class Driver {
   /** Resolves if the member has stopped because its disk failed or an invariant is broken. Never rejects. */
   readonly failed: Promise<Error>;
 
-  readonly #features: Feature[] = [];
+  timestamper: Timestamper = { isReady: true, stamp: (proposals) => proposals };
+  /** The commit index in the last entries from a leader, which may be beyond this member's log. */
+  leaderCommit = 0;
+
+  #features: Feature[] = [];
   /** The features that have a hook, for the hooks that every request passes. To ask the others takes time, too. */
   readonly #with: Record<FrequentHook, Feature[]> = {
     prepares: [],
@@ -167,6 +171,13 @@ export class Driver {
     for (const [hook, features] of Object.entries(this.#with)) {
       if (hook in feature) features.push(feature);
     }
+  }
+
+  /** Calls the hooks of a feature no more. A hook may call this. */
+  remove(feature: Feature): void {
+    this.#features = this.#features.filter((each) => each !== feature);
+    for (const hook of Object.keys(this.#with) as FrequentHook[])
+      this.#with[hook] = this.#with[hook].filter((each) => each !== feature);
   }
 
   /** Connects the member with its peers, and starts the ticks. `membership` learns what peers know about this member. */
@@ -290,6 +301,8 @@ export class Driver {
    * append an entry.
    */
   isDelayed(input: Input): boolean {
+    const kind = input.type === 'message' ? input.message.type : input.type;
+    if ((kind === 'propose' || kind === 'forwarded-proposals') && !this.timestamper.isReady) return true;
     return this.#with.delays.some((feature) => feature.delays?.(input) === true);
   }
 
@@ -305,7 +318,14 @@ export class Driver {
   }
 
   /** Steps the core. Call it only within a turn. */
-  step(input: Input): Output {
+  step(given: Input): Output {
+    let input = given;
+    if (input.type === 'propose') {
+      input = { type: 'propose', proposals: this.timestamper.stamp(input.proposals) };
+    } else if (input.type === 'message' && input.message.type === 'forwarded-proposals') {
+      const proposals = this.timestamper.stamp(input.message.proposals);
+      input = { type: 'message', message: { ...input.message, proposals } };
+    }
     const output = this.core.step(input, this.clock.monotonicMs());
     this.options.observer?.stepped(this.core, input, output);
     for (const feature of this.#with.stamps) feature.stamps?.(input, output);
@@ -449,6 +469,7 @@ export class Driver {
     if (this.#inputs.length + this.#delayed.length >= limits.inputQueueMax) return;
     // The disk cannot keep up with the leader. The leader will probe again.
     const isTooMuch = this.persister.backlogBytes > raft.uncommittedMaxBytes;
+    if (message.type === 'append-request') this.leaderCommit = message.commit;
     if (isTooMuch && message.type === 'append-request') return;
     if (!this.isStopped) this.#notices.heard(message);
     this.enqueue({ type: 'message', message });

@@ -1,5 +1,5 @@
 import type { ApplyResult, CommandBody, KeyRange } from '@quorate/kv';
-import type { Entry, Input, MemberId, Message, MonotonicMs, Output } from '@quorate/raft';
+import type { Entry, Input, MemberId, Message, MonotonicMs, Output, Proposal } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { PeerRequest, ResponseTo } from '../peers/peer-call.ts';
 
@@ -68,3 +68,11 @@ export type PeerAnswers = {
     call: Call,
   ) => Promise<ResponseTo<Extract<PeerRequest, { readonly type: Type }>>>;
 };
+
+/** Gives the proposals that a leader appends their timestamp. */
+export interface Timestamper {
+  /** False while this leader waits for the cluster's time. It must then append no command. */
+  readonly isReady: boolean;
+  /** Called just before the core appends these proposals, or refuses them. */
+  stamp(proposals: readonly Proposal[]): readonly Proposal[];
+}

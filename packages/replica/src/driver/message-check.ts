@@ -53,7 +53,8 @@ export class MessageCheck {
         }
       } else if (message.type === 'forwarded-proposals') {
         for (const { data } of message.proposals) {
-          const { requestId, body } = decodeCommand(data);
+          const { requestId, body, timestampMs } = decodeCommand(data);
+          if (timestampMs !== undefined) return 'it has a timestamp, which only a leader may add';
           if (requestId?.member !== message.from) return 'it has a command with the id of another member';
           if (body.$case === 'raiseVersion') return 'it raises the cluster version, which only a leader may';
           if (body.$case === 'switchNilext') return 'it switches the mode nilext, which only a leader may';

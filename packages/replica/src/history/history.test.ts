@@ -36,36 +36,43 @@ async function restart(cluster: ReplicaCluster, meanwhile: () => unknown = () =>
 const dateOf = (member: Replica, revision: number) =>
   member.revisionTimes.spans().find((span) => span.revision === revision)?.fromMs;
 
-test('the cluster remembers when, through the loss of its leader and a restart, and logs nothing while idle', async () => {
-  await using cluster = await found({ members: 3 });
-  const first = await write(cluster);
-  await cluster.clock.advance(100);
-  await cluster.stop((await cluster.awaitLeader()).status().memberId);
-  const second = await write(cluster);
-  await cluster.clock.advance(2_500);
-  const leader = await restart(cluster);
-  const { lastIndex } = leader.status();
-  await cluster.clock.advance(3_000);
-  assert.equal(leader.status().lastIndex, lastIndex);
-  // The successor has learned of the first commit by a delayed notice.
-  for (const member of [1, 2, 3].map((number) => cluster.member(number))) {
-    assert.deepEqual([dateOf(member, 2), dateOf(member, 3)], [first + 5, second]);
-  }
-});
+for (const max of [5, 6]) {
+  test(`version ${max}: the cluster remembers when, through the loss of its leader and a restart, and logs nothing while idle`, async () => {
+    await using cluster = await found({ versionPolicy: () => ({ max }), members: 3 });
+    const first = await write(cluster);
+    await cluster.clock.advance(100);
+    await cluster.stop((await cluster.awaitLeader()).status().memberId);
+    const second = await write(cluster);
+    await cluster.clock.advance(2_500);
+    const leader = await restart(cluster);
+    const { lastIndex } = leader.status();
+    await cluster.clock.advance(3_000);
+    assert.equal(leader.status().lastIndex, lastIndex);
+    // Without timestamps, the successor has learned of the first commit by a delayed notice.
+    for (const member of [1, 2, 3].map((number) => cluster.member(number))) {
+      assert.deepEqual(
+        [dateOf(member, 2), dateOf(member, 3)],
+        max === 5 ? [first + 5, second] : [first + 1, second + 1],
+      );
+    }
+  });
+}
 
-test('a follower does not take its revision for the latest while the leader is silent', async () => {
-  await using cluster = await found({ members: 3 });
-  await write(cluster);
-  await cluster.clock.advance(200);
-  const { memberId } = (await cluster.awaitLeader()).status();
-  const follower = cluster.member(cluster.member(1).status().memberId === memberId ? 2 : 1);
-  await cluster.stop(memberId);
-  const stoppedMs = cluster.clock.wallMs();
-  await cluster.clock.advance(300);
-  assert.equal(follower.status().leader, memberId);
-  const untilMs = follower.revisionTimes.spans().at(-1)?.untilMs ?? 0;
-  assert(stoppedMs - 100 <= untilMs && untilMs <= stoppedMs);
-});
+for (const max of [5, 6]) {
+  test(`version ${max}: a follower does not take its revision for the latest while the leader is silent`, async () => {
+    await using cluster = await found({ versionPolicy: () => ({ max }), members: 3 });
+    await write(cluster);
+    await cluster.clock.advance(200);
+    const { memberId } = (await cluster.awaitLeader()).status();
+    const follower = cluster.member(cluster.member(1).status().memberId === memberId ? 2 : 1);
+    await cluster.stop(memberId);
+    const stoppedMs = cluster.clock.wallMs();
+    await cluster.clock.advance(300);
+    assert.equal(follower.status().leader, memberId);
+    const untilMs = follower.revisionTimes.spans().at(-1)?.untilMs ?? 0;
+    assert(stoppedMs - 100 <= untilMs && untilMs <= stoppedMs);
+  });
+}
 
 test('below cluster version 4 the times stay out of the log', async () => {
   await using cluster = await found({ members: 1, versionPolicy: () => ({ max: 3 }) });
@@ -106,30 +113,44 @@ for (const [retention, expected] of [
   });
 }
 
-test('a date that jumps ahead and returns compacts nothing, and spoils no other time', async () => {
-  let aheadMs = 0;
-  const retention = { mode: 'periodic', retentionMs: 10_000 } as const;
-  await using cluster = await found({ members: 1, retention, dateAheadMs: () => aheadMs });
-  const dates = [];
-  for (aheadMs of [0, 365 * dayMs, 0]) {
-    dates.push(await write(cluster));
-    await cluster.clock.advance(2_500);
-  }
-  const member = cluster.member(1);
-  assert.deepEqual(
-    [2, 3, 4].map((revision) => dateOf(member, revision)),
-    [dates[0], dates[2], dates[2]],
-    'of the write under the wrong date, only its end is known',
-  );
-  assert.equal(member.store.compactedRevision, 0);
-  await cluster.clock.until(() => member.store.compactedRevision === 4, 20_000);
-});
+for (const max of [5, 6]) {
+  test(`version ${max}: a date that jumps ahead and returns compacts nothing, and spoils no other time`, async () => {
+    let aheadMs = 0;
+    const retention = { mode: 'periodic', retentionMs: 10_000 } as const;
+    await using cluster = await found({
+      versionPolicy: () => ({ max }),
+      members: 1,
+      retention,
+      dateAheadMs: () => aheadMs,
+    });
+    const dates = [];
+    for (aheadMs of [0, 365 * dayMs, 0]) {
+      if (max === 6) await cluster.clock.advance(100);
+      dates.push((max === 6 ? 1 : 0) + (await write(cluster)));
+      await cluster.clock.advance(2_500);
+    }
+    const member = cluster.member(1);
+    assert.deepEqual(
+      [2, 3, 4].map((revision) => dateOf(member, revision)),
+      [dates[0], dates[2], dates[2]],
+      'of the write under the wrong date, only its end is known',
+    );
+    assert.equal(member.store.compactedRevision, 0);
+    await cluster.clock.until(() => member.store.compactedRevision === 4, 20_000);
+  });
+}
 
-for (const days of [365, -365]) {
-  test(`a leader that starts with a date ${days} days ahead is outvoted`, async () => {
+for (const [days, max] of [
+  [365, 5],
+  [-365, 5],
+  [365, 6],
+  [-365, 6],
+]) {
+  test(`version ${max}: a leader that starts with a date ${days} days ahead is outvoted`, async () => {
     let aheadMs = 0;
     await using cluster = await found({
       members: 3,
+      versionPolicy: () => ({ max }),
       retention: byDefault,
       dateAheadMs: (member) => (member === 1 ? aheadMs : 0),
       health: (member) => ({ leaderPriority: member === 1 ? 1 : 0 }),
@@ -140,6 +161,22 @@ for (const days of [365, -365]) {
     await cluster.clock.until(() => cluster.member(1).status().role === 'leader');
     const dateMs = await write(cluster);
     await cluster.clock.advance(3_000);
-    assert.deepEqual([dateOf(cluster.member(2), 32), cluster.member(2).store.compactedRevision], [dateMs, 0]);
+    assert.deepEqual(
+      [dateOf(cluster.member(2), 32), cluster.member(2).store.compactedRevision],
+      [dateMs + (max === 6 ? 1 : 0), 0],
+    );
   });
 }
+
+test('the notes from before the raise stay beside the timestamps', async () => {
+  let max = 3;
+  await using cluster = await found({ members: 1, versionPolicy: () => ({ max }) });
+  const member = await restart(cluster, () => (max = 6));
+  await cluster.clock.advance(100);
+  const before = await write(cluster);
+  await cluster.clock.advance(100);
+  await cluster.clock.finish(member.clusterVersion.raise(call));
+  const after = await write(cluster);
+  const restarted = await restart(cluster);
+  assert.deepEqual([dateOf(restarted, 2), dateOf(restarted, 3)], [before, after + 1]);
+});

@@ -1,184 +1,52 @@
-import { encodeCommand, thisMember } from '@quorate/kv';
-import { marksMax, Timeline, versionOfKind } from '@quorate/kv/internal';
+import { marksMax } from '@quorate/kv/internal';
 import type { RevisionSpan, TimeMark } from '@quorate/protocol';
-import type { Input, MonotonicMs } from '@quorate/raft';
-import { ApplyStall } from '../apply-stall.ts';
 import type { Driver } from '../driver/driver.ts';
-import type { Feature } from '../driver/feature.ts';
-import type { ClusterDate } from '../time/cluster-date.ts';
-import { markOffsetMs } from '../time/date-policies.ts';
+import type { RevisionNotes } from '../time/legacy/revision-notes.ts';
+import type { Timestamps } from '../time/timestamps.ts';
 import { spansOf } from './read-marks.ts';
 
-/** Revisions that last for a shorter time are not all marked, so that a busy member does little for the marks. */
-const gapMinMs = 20;
-/** How long a leader collects marks for one entry of the log. */
-const collectMs = 1_000;
-
-/**
- * When revisions were the latest (DESIGN.md, "History and its times"). Every member notes what it sees, and the leader moves
- * its notes through the log into the state machine. Notes are in monotonic time, and get a date only when they are used.
- */
-export class RevisionTimes implements Feature {
+/** Reads when revisions were the latest (DESIGN.md, "History and its times"). */
+export class RevisionTimes {
   readonly #driver: Driver;
-  readonly #date: ClusterDate;
-  readonly #stall: ApplyStall;
-  readonly #notes = new Timeline();
-  /** The newest revision that this member has seen to be the latest. It is not among the notes yet. */
-  readonly #latest = { revision: 0, fromMs: 0, untilMs: 0 };
-  #notedMs = Number.NEGATIVE_INFINITY;
-  /** Whether the member was up to date at its last look. Otherwise its revision may be far older than the cluster's. */
-  #isCurrent = false;
-  /** The applied index at that look. */
-  #appliedIndex = 0;
-  /** The highest commit index that a leader has sent. */
-  #leaderCommit = 0;
-  /** When the leader was last heard. It may have committed more since. */
-  #heardMs = 0;
-  /** When the leader logs what is unmarked. What a member finds at its start is due at once, because it may not run for long. */
-  #dueMs = Number.NEGATIVE_INFINITY;
-  #phase: 'collecting' | 'asking' | 'ready' = 'collecting';
-  /** What to add to a note to get its date, as the voters have last said. */
-  #offsetMs = 0;
-  /** The last entry of marks that this member has appended. There is one under way at a time. */
-  #appended = { term: 0, index: 0 };
+  readonly #timestamps: Timestamps;
+  readonly #notes: RevisionNotes;
 
-  constructor(driver: Driver, date: ClusterDate) {
+  constructor(driver: Driver, timestamps: Timestamps, notes: RevisionNotes) {
     this.#driver = driver;
-    this.#date = date;
-    this.#stall = new ApplyStall(driver);
+    this.#timestamps = timestamps;
+    this.#notes = notes;
   }
 
   /** The oldest first, and at most 2,048. The older they are, the more revisions between them are left out. */
   spans(): RevisionSpan[] {
-    const spans = spansOf(this.marks(this.#date.ownMs()), Math.ceil(this.#driver.clock.wallMs()));
-    // Marks and notes together may be too many. Every second one of the oldest goes.
+    const { clock } = this.#driver;
+    const wallMs = clock.wallMs();
+    const spans = this.#timestamps.isOn
+      ? this.#loggedSpans()
+      : spansOf(this.#notes.marks(wallMs - clock.monotonicMs()), Math.ceil(wallMs));
+    // With the newest marks they may be too many. Every second one of the oldest goes.
     const excess = spans.length - marksMax;
     return spans.filter((_, index) => index >= 2 * excess || index % 2 === 0);
   }
 
-  /** The marks of the state machine and the newer notes, which are dated by adding `offsetMs`. */
+  /** Below cluster version 6, the newest marks are dated by adding `offsetMs` to the monotonic clock. */
   marks(offsetMs: number): readonly Readonly<TimeMark>[] {
-    return [...this.#driver.store.times.marks, ...this.#unlogged(offsetMs)];
+    return this.#timestamps.isOn ? this.#driver.store.times.marks : this.#notes.marks(offsetMs);
   }
 
-  stepped(input: Input): void {
-    this.#stall.observe();
-    if (input.type !== 'message') return;
-    const { message } = input;
-    if (message.type === 'append-request') this.#leaderCommit = Math.max(this.#leaderCommit, message.commit);
-    if (message.from === this.#driver.core.leader) this.#heardMs = this.#driver.clock.monotonicMs();
-  }
-
-  applied(): void {
-    this.#look(this.#driver.clock.monotonicMs());
-  }
-
-  ticked(): void {
-    this.#notes.forgetBefore(this.#loggedRevision);
-    this.#look(this.#driver.clock.monotonicMs());
-  }
-
-  turn(): void {
-    if (this.#phase !== 'ready') return;
-    this.#phase = 'collecting';
-    this.#append();
-  }
-
-  /**
-   * Starts to write the last notes of a lone voter that is about to stop. Its next start commits them. Other leaders leave that
-   * to their successors.
-   */
-  flush(): void {
-    const { core, persister, isStopped } = this.#driver;
-    if (isStopped || core.configuration.voters.length > 1) return;
-    this.#offsetMs = this.#date.ownMs();
-    if (this.#append()) persister.flush();
-  }
-
-  /** Revision 1 is the empty store, which is not worth an entry. */
-  get #loggedRevision(): number {
-    return this.#driver.store.times.marks.at(-1)?.revision ?? 1;
-  }
-
-  get #hasWork(): boolean {
-    const { core, store } = this.#driver;
-    return (
-      core.role === 'leader' &&
-      store.appliedTerm === core.term &&
-      this.#latest.revision > this.#loggedRevision &&
-      store.versions.clusterVersion >= versionOfKind.markTimes
+  /** The current revision lasts until now on a leader with nothing to apply, and on such a follower until it last heard the leader. */
+  #loggedSpans(): RevisionSpan[] {
+    const { core, store, options, leaderCommit } = this.#driver;
+    const { role, log, election } = core.state;
+    const nowMs = Math.floor(this.#timestamps.nowMs());
+    // A timestamp is the end of its millisecond.
+    const marks = store.times.marks.map((mark) =>
+      mark.dateMs === nowMs + 1 ? { ...mark, dateMs: nowMs } : mark,
     );
-  }
-
-  #look(nowMs: MonotonicMs): void {
-    const { core, store } = this.#driver;
-    const lateThrough = this.#stall.observe();
-    const wasCurrent = this.#isCurrent && this.#appliedIndex >= Math.min(core.commit, lateThrough);
-    this.#appliedIndex = store.appliedIndex;
-    // A busy member always has more to apply, but its clients cannot have seen that for long.
-    const dueIndex =
-      core.role === 'leader' ? Math.min(core.commit, lateThrough) : Math.max(this.#leaderCommit, core.commit);
-    const hasAll = store.appliedIndex >= dueIndex;
-    this.#isCurrent = hasAll && core.leader !== null && store.appliedTerm === core.term;
-    if (!this.#isCurrent) return;
-    this.#note(store.revision, nowMs, wasCurrent);
-    const isUnderWay = this.#appended.term === core.term && this.#appended.index > store.appliedIndex;
-    if (!this.#hasWork || this.#phase !== 'collecting') this.#dueMs = nowMs + collectMs;
-    else if (nowMs >= this.#dueMs && !isUnderWay) void this.#askVoters();
-  }
-
-  #note(revision: number, nowMs: MonotonicMs, wasCurrent: boolean): void {
-    const latest = this.#latest;
-    if (revision === latest.revision) {
-      const knownMs = this.#driver.core.role === 'leader' ? this.#stall.upToDateMs : this.#heardMs;
-      latest.untilMs = Math.max(latest.untilMs, knownMs);
-      return;
-    }
-    // After a pause of the process, the change may be much older than it seems.
-    const hasWatched = wasCurrent && nowMs - latest.untilMs <= this.#driver.electionTimeoutMs;
-    if (hasWatched) latest.untilMs = Math.max(latest.untilMs, this.#stall.dueMs);
-    if (latest.revision > 0 && (!hasWatched || nowMs - this.#notedMs >= gapMinMs)) {
-      this.#notes.add({ revision: latest.revision, dateMs: latest.fromMs });
-      this.#notes.add({ revision: latest.revision, dateMs: latest.untilMs });
-      this.#notedMs = nowMs;
-    }
-    latest.revision = revision;
-    latest.fromMs = nowMs;
-    latest.untilMs = nowMs;
-  }
-
-  #unlogged(offsetMs: number): TimeMark[] {
-    const { store } = this.#driver;
-    const logged = store.times.marks.at(-1)?.revision ?? 0;
-    const { revision, fromMs, untilMs } = this.#latest;
-    if (revision === 0) return [];
-    const notes = [...this.#notes.marks, { revision, dateMs: fromMs }, { revision, dateMs: untilMs }];
-    // Of the last logged revision, only its end is news.
-    return notes
-      .filter((note, at) => note.revision >= logged && notes[at + 1]?.revision !== logged)
-      .map((note) => ({ revision: note.revision, dateMs: Math.max(0, Math.ceil(note.dateMs + offsetMs)) }));
-  }
-
-  async #askVoters(): Promise<void> {
-    const driver = this.#driver;
-    this.#phase = 'asking';
-    this.#dueMs = driver.clock.monotonicMs() + collectMs;
-    const measurement = await this.#date.measure();
-    if (measurement !== null) this.#offsetMs = markOffsetMs(measurement);
-    this.#phase = measurement === null ? 'collecting' : 'ready';
-    driver.wake();
-  }
-
-  /** Returns whether it has stepped the core. Notes stay until they are applied, so a lost entry loses nothing. */
-  #append(): boolean {
-    const driver = this.#driver;
-    if (!this.#hasWork) return false;
-    const body = { $case: 'markTimes', markTimes: { marks: this.#unlogged(this.#offsetMs) } } as const;
-    const data = encodeCommand({ requestId: undefined, body, author: thisMember });
-    const input: Input = { type: 'propose', proposals: [{ id: driver.nextProposalId(), data }] };
-    if (driver.isDelayed(input)) return false;
-    driver.step(input);
-    this.#appended = { term: driver.core.term, index: driver.core.state.log.lastIndex };
-    return true;
+    const hasAll =
+      store.appliedTerm === core.term && store.appliedIndex >= Math.max(log.lastIndex, leaderCommit);
+    const silentMs = role.kind === 'follower' ? (election.elapsedTicks + 1) * options.tickMs : 0;
+    if (hasAll && core.leader !== null) marks.push({ revision: store.revision, dateMs: nowMs - silentMs });
+    return spansOf(marks, nowMs);
   }
 }

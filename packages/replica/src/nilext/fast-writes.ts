@@ -395,6 +395,7 @@ export class FastWrites implements Feature {
 
   #append(writes: readonly DurableWrite[]): boolean {
     if (writes.length === 0 && this.#isTooNew) return true;
+    if (!this.#driver.timestamper.isReady) return false;
     const writeBatch = { writes: writes.flatMap(({ write }) => write ?? []), isAcknowledged: true };
     const data = encodeCommand({ requestId: undefined, body: { $case: 'writeBatch', writeBatch } });
     const id = this.#driver.nextProposalId();

@@ -1,16 +1,18 @@
 import type { Mark } from '@quorate/backup/internal';
 import { decodeCommand } from '@quorate/kv';
+import { logClockOf } from '@quorate/kv/internal';
 import { toLogIndex } from '@quorate/raft';
-import { ApplyStall } from '../apply-stall.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch } from '../driver/feature.ts';
+import { ApplyStall } from '../time/legacy/apply-stall.ts';
 import type { AppliedLog } from './applied-log.ts';
 import type { Attempt } from './job.ts';
 import { isWriteWithoutRevision, type WriteTimes } from './write-times.ts';
 
 /** Notes in `WriteTimes` the writes that the bucket may lack: those that this process applies, and those of an earlier one. */
 export class Backlog {
-  readonly stall: ApplyStall;
+  /** Null once the log has timestamps. */
+  #stall: ApplyStall | null;
   readonly #driver: Driver;
   readonly #log: AppliedLog;
   readonly #times: WriteTimes;
@@ -21,7 +23,8 @@ export class Backlog {
   constructor(driver: Driver, log: AppliedLog, times: WriteTimes) {
     const { store } = driver;
     this.#driver = driver;
-    this.stall = new ApplyStall(driver);
+    this.#stall = new ApplyStall(driver);
+    driver.add(this.#stall);
     this.#log = log;
     this.#times = times;
     this.#unseenThrough = store.appliedIndex;
@@ -33,14 +36,20 @@ export class Backlog {
       if (isWriteWithoutRevision(command) && outcome.ok) this.#otherWriteIndex = index;
     }
     const { store, core } = this.#driver;
-    const lateThrough = this.stall.observe();
+    const stall = this.#stall;
+    if (stall === null) return this.noteState();
+    const lateThrough = stall.observe();
+    if (logClockOf(store) !== null) {
+      this.#driver.remove(stall);
+      this.#stall = null;
+    }
     // Within an entry, the store's revision may be past that of `last`.
     if (store.isWithinEntry) return;
     // Only the leader that has proposed an entry knows that it did not take effect long ago.
     const firstIndex = toLogIndex(this.#times.lastIndex + 1);
     const isWitnessed =
       core.role === 'leader' && core.termAt(firstIndex) === core.term && firstIndex > lateThrough;
-    this.#times.add(last.index, store.revision, this.#otherWriteIndex, isWitnessed, this.stall.dueMs);
+    this.#times.add(last.index, store.revision, this.#otherWriteIndex, isWitnessed, stall.dueMs);
   }
 
   /** Notes the applied entry, without a claim about when the entries up to it took effect. */

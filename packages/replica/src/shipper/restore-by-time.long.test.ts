@@ -1,3 +1,4 @@
+// The times of cluster versions below 6.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readSegment } from '@quorate/backup/internal';
@@ -10,7 +11,7 @@ const yearMs = 365 * 86_400_000;
 const observer = { progress: () => undefined, warn: assert.fail };
 
 async function begin(options?: BackedUpOptions): Promise<BackedUpCluster> {
-  const cluster = await BackedUpCluster.begin(options);
+  const cluster = await BackedUpCluster.begin({ ...options, versionPolicy: () => ({ max: 5 }) });
   await cluster.propose({ $case: 'raiseVersion', raiseVersion: { version: 4, isNilext: false } });
   return cluster;
 }
@@ -38,6 +39,7 @@ async function restoreAt(cluster: BackedUpCluster, times: number[]): Promise<(nu
       await using aside = await reader.openStore(await reader.locate({ kind: 'time', wallMs }), observer);
       return aside.store.revision;
     } catch (error) {
+      if (/disagree\. Choose a state/.test(String(error))) return 'refused';
       const sides = /is not known: .* revision (\d+), with --chain .* revision (\d+), with/.exec(
         String(error),
       );
@@ -122,12 +124,12 @@ test("a wait for the leader's disk does not add to the precision of a restore", 
 for (const [members, byMs, isRestarted, expected] of [
   [3, yearMs, false, [3, 4, 5, 6, 7]],
   [3, -yearMs, true, [3, 4, 5, 6, 7]],
-  [1, yearMs, false, [3, '3 or 4', '3 or 5', 6, 7]],
-  [1, 3000, false, [3, '3 or 4', '3 or 5', 6, 7]],
-  [2, yearMs, false, [3, '3 or 4', '3 or 5', 6, 7]],
-  [1, -yearMs, false, ['3 or 5', '4 or 5', 5, 6, 7]],
-  [1, -yearMs, true, ['3 or 5', '3 or 5', '3 or 5', 6, 7]],
-  [1, yearMs, true, ['3 or 5', '3 or 5', '3 or 5', '3 or 6', '3 or 7']],
+  [1, yearMs, false, [3, 'refused', 'refused', 6, 7]],
+  [1, 3000, false, [3, 'refused', 'refused', 6, 7]],
+  [2, yearMs, false, [3, 'refused', 'refused', 6, 7]],
+  [1, -yearMs, false, ['refused', 'refused', 5, 6, 7]],
+  [1, -yearMs, true, ['refused', 'refused', 'refused', 6, 7]],
+  [1, yearMs, true, ['refused', 'refused', 'refused', 'refused', 'refused']],
 ] as const) {
   test(`no wrong state comes of one clock of ${members} that ${isRestarted ? 'starts off' : 'jumps'} by ${byMs} ms`, async () => {
     let aheadMs = 0;
@@ -163,7 +165,7 @@ test('a correction of the date shows although the next upload comes after the wr
   await write(cluster);
   cluster.bucket.isDown = false;
   await cluster.shipped();
-  assert.deepEqual(await restoreAt(cluster, [wallMs]), ['3 or 5']);
+  assert.deepEqual(await restoreAt(cluster, [wallMs]), ['refused']);
 });
 
 test('small steps of a clock that add up to a jump give no wrong state', async () => {
@@ -176,7 +178,7 @@ test('small steps of a clock that add up to a jump give no wrong state', async (
   }
   times.push(await write(cluster), await write(cluster), await write(cluster));
   const [restored] = await restoreAt(cluster, [times[6]]);
-  assert.match(String(restored), /^\d+ or (9|10|11)$/);
+  assert.equal(restored, 'refused');
 });
 
 test('no wrong state comes of clocks that are all set back before a leader is elected', async () => {
@@ -190,7 +192,7 @@ test('no wrong state comes of clocks that are all set back before a leader is el
   aheadMs = -5000;
   await write(cluster);
   aheadMs = 0;
-  assert.deepEqual(await restoreAt(cluster, [idleMs, await write(cluster)]), ['3 or 4', 5]);
+  assert.deepEqual(await restoreAt(cluster, [idleMs, await write(cluster)]), ['refused', 5]);
 });
 
 test('a new key leaves a gap only if writes are missing', async () => {

@@ -1,3 +1,4 @@
+import { logClockOf } from '@quorate/kv/internal';
 import { advice, adviceOf, logged } from '@quorate/protocol/internal';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
@@ -9,7 +10,8 @@ import {
   defaultBackupLimits,
 } from '../options/backup-options.ts';
 import type { ClusterDate } from '../time/cluster-date.ts';
-import { BackupDate, dateAfter } from '../time/date-policies.ts';
+import { BackupDate, dateAfter } from '../time/legacy/backup-date.ts';
+import type { Timestamps } from '../time/timestamps.ts';
 import { AppliedLog, witnessMaxEntries } from './applied-log.ts';
 import { Backlog } from './backlog.ts';
 import { type ChainCheck, checkChain } from './chain-check.ts';
@@ -57,7 +59,10 @@ export class Shipper implements Feature {
     driver: Driver,
     date: ClusterDate,
     options: BackupOptions,
-    parts: Pick<StaleCheckParts, 'alarm' | 'history'>,
+    {
+      timestamps,
+      ...parts
+    }: Pick<StaleCheckParts, 'alarm' | 'history'> & { readonly timestamps: Timestamps },
   ) {
     this.#driver = driver;
     this.#options = options;
@@ -68,7 +73,7 @@ export class Shipper implements Feature {
     this.#times = new WriteTimes(driver.clock, markEveryMs);
     this.#log = new AppliedLog(driver);
     this.#backlog = new Backlog(driver, this.#log, this.#times);
-    this.#date = new BackupDate(driver, date);
+    this.#date = new BackupDate(driver, date, timestamps);
     this.#histories = new ChainHistories(driver, options);
     this.#finder = new ChainFinder(driver, options, this.#log, this.#histories);
     this.#staleCheck = new StaleCheck(driver, options, {
@@ -130,10 +135,6 @@ export class Shipper implements Feature {
     const check = await checkChain(this.#options.bucket, chain, this.#driver.clock, signal);
     if (check.kind === 'broken') this.#schedule.requestAudit();
     return check;
-  }
-
-  stepped(): void {
-    this.#backlog.stall.observe();
   }
 
   applied(batch: AppliedBatch): void {
@@ -412,6 +413,7 @@ export class Shipper implements Feature {
     if (store.isWithinEntry) return;
     const { appliedIndex: index, revision } = store;
     const wallMs = dateAfter(this.#state.stored?.end.wallMs ?? 0, this.#date.latestMs);
+    const loggedMs = logClockOf(store)?.wallMs;
     this.#times.endPeriod();
     const link = await this.#log.firstLink(index, attempt);
     // No other member could recognize a chain without a command before it. A starting member soon publishes itself.
@@ -428,7 +430,7 @@ export class Shipper implements Feature {
     this.#times.forgetThrough(index);
     const begun: OwnChain = {
       id: { clusterId: options.clusterId, chain },
-      end: { index, revision, wallMs, link: link ?? random.integer(2 ** 30) },
+      end: { index, revision, wallMs: loggedMs ?? wallMs, link: link ?? random.integer(2 ** 30) },
       listedThrough: index,
       proofIndex: index - witnessMaxEntries,
       start: null,
@@ -518,7 +520,8 @@ export class Shipper implements Feature {
     const { clock } = this.#driver;
     const { segments, segmentBytes } = chain;
     try {
-      const wallMs = dateAfter(chain.end.wallMs, this.#date.latestMs);
+      const wallMs =
+        logClockOf(this.#driver.store)?.wallMs ?? dateAfter(chain.end.wallMs, this.#date.latestMs);
       const object = await this.#uploader.spoolSnapshot(chain, wallMs, attempt);
       // A new leader recognizes a chain by its last segment, so no snapshot may be ahead of that.
       while ((this.#chain?.end.index ?? 0) < object.index) {

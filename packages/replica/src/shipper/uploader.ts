@@ -6,9 +6,10 @@ import {
   segmentMaxBytes,
   type SegmentObject,
   type SnapshotObject,
+  withLoggedTimes,
 } from '@quorate/backup/internal';
 import type { StoreEntry, StoreSnapshot } from '@quorate/kv';
-import { versionOfKind } from '@quorate/kv/internal';
+import { logClockOf, versionOfKind } from '@quorate/kv/internal';
 import { assert, toLogIndex } from '@quorate/raft';
 import { SnapshotEncoder, type SnapshotHeader } from '@quorate/storage';
 import type { Driver } from '../driver/driver.ts';
@@ -66,7 +67,9 @@ export class Uploader {
       : divided.map(({ index, revision, wallMs }) => ({ index, revision, wallMs }));
     // A restore finds a step back of the date by the names, which have only the last mark. The older format needs the later
     // marks, because only their term shows that the first was found in the log.
-    const isStepBack = hasEarliest && (marks[0]?.wallMs ?? Infinity) + clockToleranceMs < end.wallMs;
+    const sinceIndex = logClockOf(this.#driver.store)?.sinceIndex ?? Infinity;
+    const isStepBack =
+      hasEarliest && end.index < sinceIndex && (marks[0]?.wallMs ?? Infinity) + clockToleranceMs < end.wallMs;
     const entries: StoreEntry[] = [];
     let bytes = 0;
     let taken = 0;
@@ -83,7 +86,11 @@ export class Uploader {
     const last = marks[taken - 1];
     if (last === undefined) return null;
     entries.length = last.index - end.index;
-    return encodeSegment(id, end.link, { entries, marks: marks.slice(0, taken) });
+    return encodeSegment(
+      id,
+      end.link,
+      withLoggedTimes({ entries, marks: marks.slice(0, taken) }, end, sinceIndex),
+    );
   }
 
   /** Resolves with the stored size. A name holds the checksum of its entries, so an object that exists is the same. */

@@ -4,7 +4,7 @@ import { needsOf } from '@quorate/protocol/internal';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Clock } from '../ports.ts';
 import type { DateOffsets } from '../time/cluster-date.ts';
-import { dateAfter } from '../time/date-policies.ts';
+import { dateAfter } from '../time/legacy/backup-date.ts';
 
 /** Entries that were applied at about the same time. */
 type Period = {
@@ -24,7 +24,8 @@ const periodsMax = 16_384;
 
 /**
  * When this member has applied the entries that are not known to be in the bucket. Every member notes that, because it may lead
- * next. The times are monotonic until they are uploaded, so a wall clock that was wrong meanwhile leaves no trace.
+ * next. That gives the age of the backlog, and the revisions at which a segment can end. Only entries without a timestamp are
+ * dated by it.
  */
 export class WriteTimes {
   /** The last entry that was noted. */

@@ -2,11 +2,8 @@
 // an error destroys nothing.
 //
 //   Key expiry         writes the latest date, and judges by the earliest: a key may end late, but never early.
-//   Marks of history   get the latest date: a write that seems later is never taken for part of an earlier state.
 //   History retention  goes by the earliest date, and doubts a jump ahead: what is compacted does not come back.
-//   Marks of a backup  get the whole range, and both sides of a jump: a restore can refuse a time instead of guessing.
 //   Backup retention   goes by the earliest date. It need not doubt a jump, because it limits its own speed.
-import { clockToleranceMs } from '@quorate/backup/internal';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
@@ -15,11 +12,11 @@ import { type ClusterDate, type DateOffsets, type Measurement, pingToleranceMs }
 /** A date of a lease that is off by less is not worth a log entry. */
 export const dateToleranceMs = 2_000;
 /** How long a measurement is used for leases and backups, which need the date with every write. */
-const keptMs = 60_000;
+export const keptMs = 60_000;
 /** One lost answer can split the date. So the voters are asked again for so many election timeouts before a split counts. */
 const splitTimeouts = 2;
 /** A jump of the date is doubted for so long. */
-const probationMs = 3_600_000;
+export const probationMs = 3_600_000;
 
 /** The earliest and the latest date that a majority allows, in milliseconds since 1970. They are usually the same. */
 export type DateRange = { readonly earliestMs: number; readonly latestMs: number };
@@ -179,71 +176,6 @@ export class HistoryDoubt {
     this.observe(ownMs, atMs);
     return ownMs - Math.min(this.#previousMs, this.#presentMs) + (highMs - lowMs);
   }
-}
-
-/**
- * The date for the marks of a backup. After a jump in either direction, both dates may be right until the probation ends.
- * Small steps within one probation add up to a jump.
- */
-export class BackupDate {
-  readonly #driver: Driver;
-  readonly #date: ClusterDate;
-  readonly #startedWithMs: number;
-  #answer: DateOffsets | null = null;
-  #believedMs: number | null = null;
-  #believedSinceMs: MonotonicMs = -Infinity;
-  #doubtedSinceMs: MonotonicMs | null = null;
-
-  constructor(driver: Driver, date: ClusterDate) {
-    this.#driver = driver;
-    this.#date = date;
-    this.#startedWithMs = date.ownMs();
-  }
-
-  /** This member's own, until the voters have answered. */
-  get offsets(): DateOffsets {
-    const ownMs = this.#date.ownMs();
-    const { lowMs, highMs } = this.#answer ?? { lowMs: ownMs, highMs: ownMs };
-    const believedMs = this.#believedMs ?? highMs;
-    if (Math.max(lowMs - believedMs, believedMs - highMs) <= clockToleranceMs) return { lowMs, highMs };
-    return { lowMs: Math.min(lowMs, believedMs), highMs: Math.max(highMs, believedMs) };
-  }
-
-  /** The latest that the date may be now. */
-  get latestMs(): number {
-    return Math.floor(this.#driver.clock.monotonicMs() + this.offsets.highMs);
-  }
-
-  /** For the status. Null if the date is beyond doubt. */
-  get problem(): string | null {
-    const { lowMs, highMs } = this.offsets;
-    if (highMs - lowMs <= clockToleranceMs) return null;
-    return `the date is uncertain by ${Math.round((highMs - lowMs) / 1000)} s, so a restore of new writes may need their revision: check the clocks of the members`;
-  }
-
-  /** Asks the voters, unless their last answer still holds. Without a majority, that answer stays. */
-  async refresh(): Promise<void> {
-    // A step back can hide in a period without writes. A step forward is usual after a boot, and shows once it is undone.
-    if (this.#startedWithMs - this.#date.ownMs() > clockToleranceMs) this.#believedMs ??= this.#startedWithMs;
-    if (this.#driver.core.leader === null) return;
-    const measurement = await this.#date.measure(this.#doubtedSinceMs === null ? keptMs : 0);
-    if (measurement === null) return;
-    const { lowMs, highMs, atMs } = measurement;
-    this.#answer = measurement;
-    this.#doubtedSinceMs ??= atMs;
-    if (highMs - lowMs > clockToleranceMs) return;
-    const hasJumped = Math.abs(highMs - (this.#believedMs ?? highMs)) > clockToleranceMs;
-    if (hasJumped && atMs - this.#doubtedSinceMs < probationMs) return;
-    this.#doubtedSinceMs = null;
-    if (!hasJumped && atMs - this.#believedSinceMs < probationMs) return;
-    this.#believedMs = highMs;
-    this.#believedSinceMs = atMs;
-  }
-}
-
-/** Keeps dates in order across clocks that differ a little. A larger step back stays visible, so that a restore notices it. */
-export function dateAfter(previousMs: number, wallMs: number): number {
-  return Math.max(0, wallMs, previousMs - wallMs <= clockToleranceMs ? previousMs : 0);
 }
 
 /** The date by which old backups are removed. Without a measurement, nothing is old. */

@@ -5,7 +5,7 @@ import type { Entry } from '@quorate/raft';
 import type { WatchTruth } from '../checkers/watch-truth.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Drill, RestoredState } from './drill.ts';
-import { misplacedWrite } from './time-rule.ts';
+import { crossingsOf, type LoggedState } from './time-rule.ts';
 import type { Timeline } from './timeline.ts';
 
 /** What really happened in a run. */
@@ -13,6 +13,7 @@ export type TrueHistory = {
   readonly entries: readonly Entry[];
   readonly truth: WatchTruth;
   readonly timeline: Timeline;
+  readonly states: readonly LoggedState[];
 };
 
 /** Each drill gave the right state, or a refusal that the bucket or the faults justify. */
@@ -42,9 +43,18 @@ export function differenceOf(
   return key === undefined ? null : `gave ${key} as (${found.get(key)}) instead of (${wanted.get(key)})`;
 }
 
-function faultOf(drill: Drill, { truth, timeline }: TrueHistory): string | null {
+function faultOf(drill: Drill, { truth, timeline, states }: TrueHistory): string | null {
   const { task, outcome } = drill;
   const target = task.kind === 'verify' ? null : task.target;
+  if (outcome.kind === 'found' && outcome.state !== null) {
+    const difference = differenceOf(outcome.state.keys, trueKeys(truth, '', outcome.revision));
+    if (difference !== null) return difference;
+  }
+  if (target?.kind === 'time' && outcome.kind !== 'unreachable') {
+    const fault = breachOfContract(drill, target.wallMs, states);
+    if (fault !== 'older-format') return fault;
+    if (!timeline.areClocksRight) return null;
+  }
   switch (outcome.kind) {
     case 'unreachable':
       return null;
@@ -55,20 +65,54 @@ function faultOf(drill: Drill, { truth, timeline }: TrueHistory): string | null 
         offersBothSides(drill, outcome.error, timeline)
         ? null
         : `was refused${target?.kind === 'time' ? ` (${timeline.describe(target.wallMs)})` : ''}: ${outcome.error.message}`;
-    case 'found': {
-      const { revision, state } = outcome;
-      const wrong = target === null ? null : wrongChoice(drill, target, revision, timeline);
-      return wrong ?? (state === null ? null : differenceOf(state.keys, trueKeys(truth, '', revision)));
-    }
+    case 'found':
+      return target === null ? null : wrongChoice(drill, target, outcome.revision, timeline);
   }
+}
+
+/** The answer must be that of the contract for one of the states that the bucket had during the drill. */
+function breachOfContract(
+  { outcome, meanwhile }: Drill,
+  timeMs: number,
+  states: readonly LoggedState[],
+): string | null {
+  // The entry that starts a term has no timestamp and changes no key, so the chain before it has the same state.
+  const isSameState = (one: number, other: number): boolean =>
+    states[one]?.wallMs === states[other]?.wallMs && states[one]?.revision === states[other]?.revision;
+  let fault = '';
+  for (const held of meanwhile()) {
+    const crossings = crossingsOf(states, held.spans, timeMs);
+    if (crossings === null) fault = 'older-format';
+    if (crossings === null) continue;
+    const { passed, skipped } = crossings;
+    const only = passed.length === 1 ? passed[0] : undefined;
+    if (outcome.kind === 'found' && typeof only === 'number' && isSameState(outcome.index, only)) return null;
+    if (outcome.kind === 'refused') {
+      const { code, message } = outcome.error;
+      const offered = only === undefined ? (passed.length > 0 ? passed : skipped) : [];
+      const listsAll = offered.every(
+        (index) => index === 'gap' || new RegExp(`--index ${index}\\b`).test(message),
+      );
+      const isCutOff = held.isEndStranded && held.spans.some(({ end }) => end.index === passed.at(-1));
+      if (code === 'ambiguous' && held.hasRivalsAt(timeMs)) return null;
+      if (code === 'missing' && isCutOff) return null;
+      if ((code === 'moment' || code === 'missing') && typeof only !== 'number' && listsAll) return null;
+    }
+    const answer =
+      outcome.kind === 'refused'
+        ? `was refused (${outcome.error.message})`
+        : `gave entry ${outcome.kind === 'found' && outcome.index}`;
+    fault ||= `${answer}, but the timestamps say ${JSON.stringify(crossings)}`;
+  }
+  return fault;
 }
 
 function wrongChoice(drill: Drill, target: Target, revision: number, timeline: Timeline): string | null {
   const { before } = drill;
   if (target.kind === 'time') {
-    const write = misplacedWrite(timeline.writeDates(...reachOf(drill, revision)), target.wallMs, revision);
+    const write = timeline.misplaced(...reachOf(drill, revision), target.wallMs, revision);
     if (write === undefined) return null;
-    return `gave ${timeline.describeRevision(revision)}, but ${timeline.describe(target.wallMs)}, and no wrong date explains the side of revision ${write.revision}`;
+    return `gave ${timeline.describeRevision(revision)}, but ${timeline.describe(target.wallMs)}, and revision ${write} is on the wrong side`;
   }
   if (target.kind === 'newest') {
     return revision >= before.newest ? null : `gave revision ${revision} of ${before.newest}`;
@@ -130,26 +174,15 @@ function isJustified(
 }
 
 /** The revisions that a refusal offers for an unknown moment must enclose it: the rule holds for the writes outside them. */
-function offersBothSides(
-  { task, before, after }: Drill,
-  { message }: BackupError,
-  timeline: Timeline,
-): boolean {
+function offersBothSides({ task, before }: Drill, { message }: BackupError, timeline: Timeline): boolean {
   if (task.kind === 'verify' || task.target.kind !== 'time') return true;
   if (!message.includes('its two sides')) return true;
   const offered = Array.from(message.matchAll(/revision (\d+)/g), ([, revision]) => Number(revision));
   const [lowest, highest] = [Math.min(...offered), Math.max(...offered)];
-  const hasNoLowerSide =
-    message.includes('may be before the oldest backup') &&
-    [before, after].some(({ spans }) => spans.every(({ start }) => start.revision >= lowest));
-  const outside = [
-    ...(hasNoLowerSide ? [] : timeline.writeDates(lowest, lowest)),
-    ...timeline.writeDates(highest + 1, Math.min(highest + 1, before.newest)),
-  ];
-  const doubted = outside.map((write) => ({ ...write, believed: write.possible }));
   const { wallMs } = task.target;
-  return doubted.every(
-    (write) => misplacedWrite([write], wallMs, write.revision > highest ? highest : lowest) === undefined,
+  return (
+    timeline.misplaced(lowest, lowest, wallMs, lowest) === undefined &&
+    timeline.misplaced(highest + 1, Math.min(highest + 1, before.newest), wallMs, highest) === undefined
   );
 }
 

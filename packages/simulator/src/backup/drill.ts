@@ -22,7 +22,12 @@ export type RestoredState = {
 };
 
 export type Outcome =
-  | { readonly kind: 'found'; readonly revision: number; readonly state: RestoredState | null }
+  | {
+      readonly kind: 'found';
+      readonly index: number;
+      readonly revision: number;
+      readonly state: RestoredState | null;
+    }
   | { readonly kind: 'verified'; readonly chains: ReadonlyMap<string, readonly string[]> }
   | { readonly kind: 'refused'; readonly error: BackupError }
   | { readonly kind: 'unreachable' };
@@ -35,6 +40,8 @@ export type Drill = {
   /** The bucket at its start and at its end. */
   readonly before: Holdings;
   readonly after: Holdings;
+  /** Each state of the bucket from the one to the other. */
+  readonly meanwhile: () => Iterable<Holdings>;
 };
 
 /** Runs a task with the production reader. Rejects with any error that is neither a refusal nor an outage. */
@@ -44,14 +51,19 @@ export async function perform(task: Task, opening: Promise<BackupReader>): Promi
     if (task.kind === 'verify') return await verify(reader);
     const moment = await reader.locate(task.target);
     if (task.kind === 'locate') {
-      return { kind: 'found', revision: (moment.rest ?? moment.point).revision, state: null };
+      return {
+        kind: 'found',
+        index: moment.point.index,
+        revision: (moment.rest ?? moment.point).revision,
+        state: null,
+      };
     }
     await using aside = await reader.openStore(moment, strictObserver);
     const { store } = aside;
     const { kvs } = store.range(rangeRequest({ key: toBytes('\0'), rangeEnd: toBytes('\0') }), thisMember);
     const keys = new Map(kvs.map((kv) => [toText(kv.key), describeState(kv)]));
     const entry = moment.rest === null ? { index: store.appliedIndex, digest: store.digest() } : null;
-    return { kind: 'found', revision: store.revision, state: { keys, entry } };
+    return { kind: 'found', index: moment.point.index, revision: store.revision, state: { keys, entry } };
   } catch (error) {
     if (error instanceof BackupError) return { kind: 'refused', error };
     if (error instanceof BucketError && error.code === 'unavailable') return { kind: 'unreachable' };

@@ -63,7 +63,14 @@ export class Drills {
     for (let step = 1; step <= sweptDates; step += 1) {
       const wallMs = Math.floor(wallOriginMs + ((dateMs - wallOriginMs) * step) / sweptDates);
       const task = { kind: 'locate', target: { kind: 'time', wallMs } } as const;
-      this.done.push({ task, outcome: await perform(task, reader), dateMs, before: all, after: all });
+      this.done.push({
+        task,
+        outcome: await perform(task, reader),
+        dateMs,
+        before: all,
+        after: all,
+        meanwhile: () => [all],
+      });
     }
   }
 
@@ -77,9 +84,21 @@ export class Drills {
 
   async #run(task: Task, content: MemoryBucket, bucket: Bucket = content): Promise<void> {
     const dateMs = this.#timeline.nowMs;
-    const before = new Holdings(content.objects.keys());
+    const names = [...content.objects.keys()];
+    const before = new Holdings(names);
+    const { length } = this.#bucket.changes;
     const outcome = await perform(task, openMemoryReader(bucket, { nowMs: dateMs }));
-    this.done.push({ task, outcome, dateMs, before, after: new Holdings(content.objects.keys()) });
+    const changes = this.#bucket.changes.slice(length);
+    function* meanwhile(): Generator<Holdings> {
+      yield before;
+      const held = new Set(names);
+      for (const { name, bytes } of changes) {
+        if (bytes === null) held.delete(name);
+        else held.add(name);
+        yield new Holdings(held);
+      }
+    }
+    this.done.push({ task, outcome, dateMs, before, after: new Holdings(content.objects.keys()), meanwhile });
     const text = outcome.kind === 'refused' ? outcome.error.message : outcome.kind;
     this.#parts.trace.story('operator', `${JSON.stringify(task)}: ${text}`);
   }

@@ -1,38 +1,53 @@
-/** A restore by time may lack the writes of so long before it. */
-export const precisionMs = 200;
-/** A leader takes its date for right within a second and half a round trip. */
-export const unnoticedSkewMs = 1500;
+import type { Span } from '@quorate/backup/internal';
+import { Command } from '@quorate/protocol';
+import type { Entry } from '@quorate/raft';
 
-/** It always has the true date. */
-export type DateRange = { readonly earliestMs: number; readonly latestMs: number };
-
-/** The dates that the uploaders of a revision can have given it. */
-export type WriteDate = {
+/** The state after an entry, with the timestamp that holds for it, and the step of the clock that it reports. */
+export type LoggedState = {
   readonly revision: number;
-  /** By the wrong dates that they had no means to notice. */
-  readonly believed: DateRange;
-  /** Also by those that they had to doubt. */
-  readonly possible: DateRange;
-  /** If an uploader has only found it in its log: the date of its mark, which says no more than that it existed by then. */
-  readonly foundMs?: number | undefined;
+  readonly wallMs: number | null;
+  readonly stepMs: number;
 };
 
+/** The states at which the timestamps cross a time, by their indexes. `gap` stands for states that the bucket lacks. */
+export type Crossings = { readonly passed: readonly (number | 'gap')[]; readonly skipped: readonly number[] };
+
+/** By index. `HistoryTimes` holds these timestamps to the true times at which the leaders logged them. */
+export function loggedStates(
+  entries: readonly Entry[],
+  revisions: readonly number[],
+): readonly LoggedState[] {
+  const states: LoggedState[] = [{ revision: 1, wallMs: null, stepMs: 0 }];
+  for (const [at, entry] of entries.entries()) {
+    const command = entry.kind === 'command' ? Command.decode(entry.data) : null;
+    const wallMs = command?.timestampMs ?? states[at]?.wallMs ?? null;
+    states.push({ revision: revisions[at] ?? 1, wallMs, stepMs: command?.clockStepMs ?? 0 });
+  }
+  return states;
+}
+
 /**
- * The rule for a restore by time: no write is on the wrong side of the time. The two writes between which it ends are judged
- * by what their uploaders could believe, because a restore must not rest on a date that is in doubt. The others are judged by
- * all that was possible, because such a date contradicts nothing. Nor does the late date of a write that was only found.
- *
- * Returns a write that the state at `revision` must have or must lack, or undefined.
+ * The contract of a restore by time, for a bucket with these spans. Null if the time can only be among its entries from before the
+ * timestamps. The log is taken to go on from its last state in the bucket until after the time.
  */
-export function misplacedWrite(
-  writes: readonly WriteDate[],
-  dateMs: number,
-  revision: number,
-): WriteDate | undefined {
-  return writes.find((write) => {
-    const isAtEnd = write.revision === revision || write.revision === revision + 1;
-    const { earliestMs, latestMs } = isAtEnd ? write.believed : write.possible;
-    if (write.revision <= revision) return earliestMs > dateMs;
-    return latestMs <= dateMs - precisionMs && (isAtEnd || (write.foundMs ?? dateMs) <= dateMs);
-  });
+export function crossingsOf(
+  states: readonly LoggedState[],
+  spans: readonly Span[],
+  timeMs: number,
+): Crossings | null {
+  const has = (first: number, last: number): boolean =>
+    spans.some(({ start, end }) => start.index <= first && last <= end.index);
+  const held = [...states.entries()].filter(([index]) => has(index, index));
+  const passed: (number | 'gap')[] = [];
+  const skipped: number[] = [];
+  for (const [at, [index, { wallMs, revision }]] of held.entries()) {
+    const next = held[at + 1]?.[1];
+    const nextMs = next?.wallMs ?? Infinity;
+    if (wallMs === null || timeMs < wallMs || nextMs <= timeMs) continue;
+    if (next === undefined) passed.push(index);
+    else if (!has(index, index + 1)) passed.push(next.revision === revision ? index : 'gap');
+    else if (timeMs < nextMs - next.stepMs || timeMs >= wallMs + next.stepMs) passed.push(index);
+    else skipped.push(index);
+  }
+  return passed.length + skipped.length === 0 && held[0]?.[1].wallMs === null ? null : { passed, skipped };
 }

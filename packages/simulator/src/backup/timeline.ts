@@ -4,9 +4,12 @@ import type { Life } from '../host/life.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
 import type { RunPlan } from '../plan/plan.ts';
 import type { RunParts } from '../workload/programs.ts';
-import { type DateError, DateErrors, noError, widest } from './date-errors.ts';
 import type { BucketChange } from './simulated-bucket.ts';
-import { type DateRange, precisionMs, unnoticedSkewMs, type WriteDate } from './time-rule.ts';
+
+/** A restore by time from an older format may lack the writes of so long before it. */
+const precisionMs = 200;
+/** Dates are rounded to milliseconds. */
+const toleranceMs = 2;
 
 export const slowingFaults: ReadonlySet<string> = new Set([
   'disk-stall',
@@ -23,9 +26,9 @@ type Birth = Origin & {
   readonly term: number;
   /** Null for an upload whose times a reader cannot use (FORMAT.md of the backup, "Limits"). */
   readonly uploaders: Set<Life | null>;
-  /** See `WriteDate`. These are the errors of the date, without the tolerance. */
-  believed: DateError;
-  possible: DateError;
+  /** Below cluster version 4, another process than its maker may have dated it as late as this upload. */
+  latestMs: number;
+  /** If an uploader has only found it in its log: the date of its mark, which says no more than that it existed by then. */
   foundMs?: number;
 };
 
@@ -37,15 +40,9 @@ type UserChange = Origin & {
   readonly isOwnUpload: boolean;
 };
 
-/**
- * The true dates of the revisions, and how well their uploaders could know them. A process may believe any error that the
- * cluster's date had between its start and its first upload, and must doubt each later one. The older format has no room for
- * doubt. There it may believe all errors until the upload, and may date a write that it has not made as late as the upload.
- * That format has only the later side of a doubt: of a leap of the monotonic clock, which to a process is a step back of the
- * date, and of a split of the voters, if the process has reported that in its status.
- */
+/** The true dates of the revisions. They judge a restore by time from before the timestamps, while the clocks are right. */
 export class Timeline {
-  readonly #areClocksRight: boolean;
+  readonly areClocksRight: boolean;
   readonly #parts: RunParts;
   /** By revision. */
   readonly #births: Birth[] = [0, 1].map(() => birthOf(-Infinity, null, 0));
@@ -53,19 +50,13 @@ export class Timeline {
   readonly #origins: Origin[] = [{ dateMs: -Infinity, life: null }];
   /** Those that were uploaded, by index. */
   readonly #userChanges = new Map<number, UserChange>();
-  readonly #errors = new DateErrors();
-  readonly #firstUploadsUs = new Map<Life, number>();
-  /** The sum of its host's leaps at the start of each process, and after each later leap. */
-  readonly #leaps = new Map<Life, { readonly atUs: number; readonly leapMs: number }[]>();
-  /** The widest uncertainty of the date that each process has reported. */
-  readonly #reportedMs = new Map<Life, number>();
   /** The true dates between which a member may have stood still. */
   readonly #stalls: readonly (readonly [number, number])[];
   /** The revisions with which segments end, by their dates. */
   readonly #segmentEnds = new Map<number, number>();
 
   constructor({ clockRates, faults }: RunPlan, parts: RunParts) {
-    this.#areClocksRight = clockRates.every((rate) => rate === 1) && !faults.some((fault) => 'byMs' in fault);
+    this.areClocksRight = clockRates.every((rate) => rate === 1) && !faults.some((fault) => 'byMs' in fault);
     this.#parts = parts;
     this.#stalls = faults.flatMap((fault) =>
       'forMs' in fault && slowingFaults.has(fault.kind)
@@ -84,17 +75,7 @@ export class Timeline {
 
   /** Call it after every event. */
   observe(): void {
-    const { cluster, kernel } = this.#parts;
-    if (cluster.members.some(({ skew }) => skew.wallOffsetMs !== 0)) {
-      this.#errors.observe(cluster, kernel.nowUs);
-      this.#noteReportedDoubts();
-    }
-    for (const { life, store, replica, skew } of cluster.members) {
-      if (life !== null && this.#leaps.get(life)?.at(-1)?.leapMs !== skew.leapMs)
-        this.#leaps.set(life, [
-          ...(this.#leaps.get(life) ?? []),
-          { atUs: kernel.nowUs, leapMs: skew.leapMs },
-        ]);
+    for (const { life, store, replica } of this.#parts.cluster.members) {
       if (store === null || store.isInstalling) continue;
       if (this.#origins.length > store.appliedIndex && this.revision >= store.revision) continue;
       const status = replica?.status();
@@ -106,17 +87,11 @@ export class Timeline {
     }
   }
 
-  /** Uploads must be told in their order. */
-  uploadedSnapshot(upload: BucketChange, revision: number): void {
-    this.#widen(revision, revision, upload, false);
-  }
-
-  /** `previous` is the revision before the segment. */
+  /** `previous` is the revision before the segment. Uploads must be told in their order. */
   uploadedSegment(upload: BucketChange, { entries, marks }: Segment, previous: number): void {
     const { life, atUs } = upload;
     const { revision = 0, wallMs = 0, earliestMs } = marks.at(-1) ?? {};
     const isOlderFormat = earliestMs === undefined;
-    this.#widen(previous + 1, revision, upload, isOlderFormat);
     for (const [at, birth] of this.#births.slice(previous + 1, revision + 1).entries()) {
       const hasTime = !isOlderFormat || birth.term === entries.at(-1)?.term;
       birth.uploaders.add(hasTime ? life : null);
@@ -124,9 +99,7 @@ export class Timeline {
       if (mark !== undefined && (!hasTime || mark.earliestMs === 0))
         birth.foundMs = Math.max(birth.foundMs ?? 0, mark.wallMs);
       if (!isOlderFormat || !hasTime || life === birth.life) continue;
-      const highMs = wallOriginMs + atUs / 1000 - birth.dateMs + this.#olderFormatError(life, atUs).highMs;
-      birth.believed = widest(birth.believed, { lowMs: 0, highMs });
-      birth.possible = widest(birth.possible, birth.believed);
+      birth.latestMs = wallOriginMs + atUs / 1000;
     }
     for (const mark of isOlderFormat ? marks : []) {
       // A true date that the end of an earlier segment has, too, looks like one that release 0.2.0 has held back.
@@ -139,25 +112,25 @@ export class Timeline {
     this.#noteUserChanges(life, { entries, marks });
   }
 
-  /** The dates of the revisions from `first` through `last`. */
-  writeDates(first: number, last: number): readonly WriteDate[] {
-    const rangeOf = (dateMs: number, { lowMs, highMs }: DateError): DateRange => ({
-      earliestMs: dateMs + lowMs - this.#toleranceMs,
-      latestMs: dateMs + highMs + this.#toleranceMs,
-    });
-    return this.#births.slice(first, last + 1).map(({ dateMs, believed, possible, foundMs }, at) => ({
-      revision: first + at,
-      believed: rangeOf(dateMs, believed),
-      possible: rangeOf(dateMs, possible),
-      foundMs,
-    }));
+  /** A revision from `first` through `last` that is on the wrong side of a time, if that is given the state at `revision`. */
+  misplaced(first: number, last: number, timeMs: number, revision: number): number | undefined {
+    const at = this.#births
+      .slice(first, last + 1)
+      .findIndex(({ dateMs, latestMs, foundMs = timeMs }, offset) => {
+        if (first + offset <= revision) return dateMs - toleranceMs > timeMs;
+        return (
+          latestMs + toleranceMs <= timeMs - precisionMs &&
+          (first + offset === revision + 1 || foundMs <= timeMs)
+        );
+      });
+    return at < 0 ? undefined : first + at;
   }
 
   /** The oldest revision that may stand for a true date, and the first that is too late for it. */
   around(dateMs: number): { readonly first: number; readonly last: number } {
     return {
-      first: this.#revisionAt(dateMs - precisionMs - this.#toleranceMs),
-      last: this.#revisionAt(dateMs + this.#toleranceMs) + 1,
+      first: this.#revisionAt(dateMs - precisionMs - toleranceMs),
+      last: this.#revisionAt(dateMs + toleranceMs) + 1,
     };
   }
 
@@ -180,7 +153,6 @@ export class Timeline {
     );
     const [first] = births;
     return (
-      this.#areClocksRight &&
       !births.some((birth) => this.#isInStall(birth)) &&
       !this.#hasOpenUserChange(dateMs) &&
       births.every(
@@ -194,20 +166,6 @@ export class Timeline {
     );
   }
 
-  /** Dates are rounded to milliseconds. */
-  get #toleranceMs(): number {
-    return this.#areClocksRight ? 2 : unnoticedSkewMs;
-  }
-
-  #noteReportedDoubts(): void {
-    for (const { life, replica, core } of this.#parts.cluster.members) {
-      if (life === null || core?.role !== 'leader') continue;
-      const [, seconds] = /date is uncertain by (\d+) s/.exec(replica?.backupStatus()?.error ?? '') ?? [];
-      if (seconds !== undefined)
-        this.#reportedMs.set(life, Math.max(this.#reportedMs.get(life) ?? 0, 1000 * Number(seconds)));
-    }
-  }
-
   #isInStall({ dateMs }: Origin): boolean {
     return this.#stalls.some(([fromMs, toMs]) => fromMs <= dateMs && dateMs <= toMs + precisionMs);
   }
@@ -217,7 +175,7 @@ export class Timeline {
     const changes = [...this.#userChanges.values()];
     const previousMs = this.#births[this.#revisionAt(dateMs - precisionMs)]?.dateMs ?? -Infinity;
     const nextMs = [...changes, ...this.#births]
-      .filter((change) => change.dateMs > dateMs + this.#toleranceMs)
+      .filter((change) => change.dateMs > dateMs + toleranceMs)
       .reduce((firstMs, change) => Math.min(firstMs, change.dateMs), Infinity);
     return changes
       .filter((change) => previousMs <= change.dateMs && change.dateMs <= nextMs && change.markedMs > dateMs)
@@ -239,31 +197,11 @@ export class Timeline {
     }
   }
 
-  #widen(first: number, last: number, { life, atUs }: BucketChange, isOlderFormat: boolean): void {
-    const firstUs = this.#firstUploadsUs.get(life) ?? atUs;
-    this.#firstUploadsUs.set(life, firstUs);
-    const possible = isOlderFormat ? this.#olderFormatError(life, atUs) : this.#errors.until(life, atUs);
-    const believed = isOlderFormat ? possible : this.#errors.until(life, firstUs);
-    for (const [at, birth] of this.#births.slice(first, last + 2).entries()) {
-      // Of the revision after its last, an object says only that it did not exist yet.
-      const told = (error: DateError): DateError => (first + at > last ? { ...error, lowMs: 0 } : error);
-      birth.believed = widest(birth.believed, told(believed));
-      birth.possible = widest(birth.possible, told(possible));
-    }
-  }
-
-  #olderFormatError(life: Life, untilUs: number): DateError {
-    const { lowMs, highMs } = this.#errors.until(life, untilUs);
-    const leaps = this.#leaps.get(life)?.filter(({ atUs }) => atUs <= untilUs) ?? [];
-    const leapMs = (leaps.at(-1)?.leapMs ?? 0) - (leaps[0]?.leapMs ?? 0);
-    return { lowMs, highMs: Math.max(highMs + leapMs, this.#reportedMs.get(life) ?? 0) };
-  }
-
   #revisionAt(dateMs: number): number {
     return this.#births.findLastIndex((birth) => birth.dateMs <= dateMs);
   }
 }
 
 function birthOf(dateMs: number, life: Life | null, term: number): Birth {
-  return { dateMs, life, term, uploaders: new Set(), believed: noError, possible: noError };
+  return { dateMs, life, term, uploaders: new Set(), latestMs: dateMs };
 }

@@ -191,7 +191,8 @@ function isRaise(data: Uint8Array): boolean {
 
 /** The field `by_member` does not count: version 1 skips it, and it means nothing without users. */
 function versionOf(data: Uint8Array): number {
-  const { body, session, author, dateMs } = Command.decode(data);
+  const { body, session, author, dateMs, timestampMs } = Command.decode(data);
+  if (timestampMs !== undefined) return 6;
   if (session?.predecessors !== undefined) return 5;
   return Math.max(
     versionOfBody(body),

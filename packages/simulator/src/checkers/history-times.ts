@@ -1,10 +1,11 @@
-import { decodeCommand, thisMember } from '@quorate/kv';
+import { decodeCommand, type DecodedCommand, thisMember } from '@quorate/kv';
 import type { Entry, Input, Output, RaftCore } from '@quorate/raft';
 import type { MemberIdentity, RunObserver, Violation } from '../cluster/run-observer.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
 import type { RunPlan } from '../plan/plan.ts';
 
 /**
+ * After the first timestamp, each command has that of the millisecond in which its leader logged it, by the clock of some host.
  * Marks of time name only revisions that exist. While the clocks are right, none dates a revision before its commit or in the
  * future, and no member compacts a state within the retention, unless a quota demands it.
  */
@@ -14,22 +15,42 @@ export class HistoryTimes implements RunObserver {
   /** The true date at which the first member knew each index to be committed. */
   readonly #committedMs: number[] = [];
 
+  /** The true date at which a leader appended each proposal, by term and index. */
+  readonly #loggedMs = new Map<string, number>();
+
   constructor(plan: RunPlan, nowUs: () => number) {
     this.#plan = plan;
     this.#nowUs = nowUs;
   }
 
-  coreStepped(_member: MemberIdentity, _core: RaftCore, _input: Input, { entriesToApply }: Output): void {
+  coreStepped(
+    _member: MemberIdentity,
+    _core: RaftCore,
+    input: Input,
+    { entriesToApply, persist }: Output,
+  ): void {
+    if (
+      input.type === 'propose' ||
+      (input.type === 'message' && input.message.type === 'forwarded-proposals')
+    ) {
+      for (const { term, index } of persist?.entries ?? [])
+        this.#loggedMs.set(`${term}/${index}`, wallOriginMs + this.#nowUs() / 1000);
+    }
     for (const { index } of entriesToApply) this.#committedMs[index] ??= wallOriginMs + this.#nowUs() / 1000;
   }
 
   /** `revisions` has the revision after each of the `entries`, which begin with index 1. */
   judge(entries: readonly Entry[], revisions: readonly number[]): Violation | null {
     const madeMs = [0, 0];
+    let stampMs: number | undefined;
     for (const [at, entry] of entries.entries()) {
       const nowMs = this.#committedMs[entry.index] ?? 0;
-      while (madeMs.length <= (revisions[at] ?? 0)) madeMs.push(nowMs);
-      const fault = entry.kind === 'command' ? this.#faultOf(entry.data, madeMs, nowMs) : null;
+      const command = entry.kind === 'command' ? decodeCommand(entry.data) : null;
+      stampMs = command?.timestampMs ?? stampMs;
+      const loggedMs = stampMs === undefined ? undefined : this.#loggedMs.get(`${entry.term}/${entry.index}`);
+      while (madeMs.length <= (revisions[at] ?? 0)) madeMs.push(loggedMs ?? nowMs);
+      if (command === null) continue;
+      const fault = this.#wrongTimestamp(stampMs, loggedMs) ?? this.#faultOf(command, madeMs, nowMs);
       if (fault !== null) return { property: 'history-times', explanation: `entry ${entry.index} ${fault}` };
     }
     return null;
@@ -41,8 +62,20 @@ export class HistoryTimes implements RunObserver {
     );
   }
 
-  #faultOf(data: Uint8Array, madeMs: readonly number[], nowMs: number): string | null {
-    const { body, author } = decodeCommand(data);
+  #wrongTimestamp(stampMs: number | undefined, loggedMs: number | undefined): string | null {
+    if (stampMs === undefined || loggedMs === undefined) return null;
+    const errorMs = this.#plan.faults.reduce(
+      // A ping compares two clocks to about a second.
+      (sum, fault) =>
+        sum + ('byMs' in fault && wallOriginMs + fault.atMs <= loggedMs ? Math.abs(fault.byMs) + 1500 : 0),
+      0,
+    );
+    return Math.abs(stampMs - Math.floor(loggedMs) - 1) <= errorMs
+      ? null
+      : `has the timestamp ${stampMs}, and was logged at ${loggedMs}`;
+  }
+
+  #faultOf({ body, author }: DecodedCommand, madeMs: readonly number[], nowMs: number): string | null {
     if (body.$case === 'markTimes') {
       for (const { revision, dateMs } of body.markTimes.marks) {
         const fromMs = madeMs[revision];

@@ -7,7 +7,7 @@ import { checkRemovals, Holdings } from '../backup/bucket-history.ts';
 import { judgeDrills } from '../backup/drill-judge.ts';
 import { Drills } from '../backup/drills.ts';
 import { SimulatedBucket } from '../backup/simulated-bucket.ts';
-import { unnoticedSkewMs } from '../backup/time-rule.ts';
+import { loggedStates } from '../backup/time-rule.ts';
 import { slowingFaults, Timeline } from '../backup/timeline.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Life } from '../host/life.ts';
@@ -37,6 +37,8 @@ type Sample = {
   readonly revision: number;
 };
 
+/** A leader takes its date for right within a second and half a round trip. */
+const unnoticedSkewMs = 1500;
 const sampleEveryMs = 250;
 /** The bound on the loss, with the periods of `drawBackup`. */
 const lossMaxMs = 2000;
@@ -128,17 +130,20 @@ export class BackupWorkload implements Workload {
     const source = { bucket: this.bucket.ever, sealer: plainSealer() };
     for (const change of this.bucket.changes) {
       const object = parseObjectName(change.name);
-      if (change.bytes === null || object === null) continue;
-      if (object.kind === 'snapshot') timeline.uploadedSnapshot(change, object.revision);
-      else
-        timeline.uploadedSegment(
-          change,
-          await readSegment(source, object),
-          revisions[object.firstIndex - 2] ?? 1,
-        );
+      if (change.bytes === null || object?.kind !== 'segment') continue;
+      timeline.uploadedSegment(
+        change,
+        await readSegment(source, object),
+        revisions[object.firstIndex - 2] ?? 1,
+      );
     }
     await this.#drills.finish();
-    return judgeDrills(this.#drills.done, { entries, truth, timeline });
+    return judgeDrills(this.#drills.done, {
+      entries,
+      truth,
+      timeline,
+      states: loggedStates(entries, revisions),
+    });
   }
 
   get #restorableRevision(): number {

@@ -141,8 +141,7 @@ const wrongDatesInBackup: Scenario = {
     );
     const down = { kind: 'down', atMs: Math.max(0, atMs - 500), forMs: 2000, host: null } as const;
     const backup = backupWith(random.chance(0.4) ? [down] : []);
-    const versions = { old: 3, hasUsers: false, delayMs: 150, joining: [] } as const;
-    const changes = { tickMs: 50, backup, versions: random.chance(0.2) ? versions : undefined };
+    const changes = { tickMs: 50, backup };
     const plan = backedUpPlan(seed, members, changes, [...jumps, ...stops]);
     return {
       ...plan,

@@ -134,10 +134,11 @@ export class Pasts implements PastSource, AsyncDisposable {
       const backup = await this.#backup();
       if (backup === null) return null;
       const located = await backup.locate({ kind: 'time', wallMs: askedMs });
-      const { revision, wallMs } = located.moment.point;
+      const { wallMs } = located.moment.point;
       const isForeign = !backup.isCurrent(located);
       // A restored cluster does not know what its predecessor did after the restored state.
       if (isExact && !isForeign) return null;
+      const revision = await located.reader.revisionOf(located.moment, (await this.#openScratch()).observer);
       if (known !== null && revision <= known.revision) return null;
       return { moment: { revision, atMs: wallMs, askedMs }, located, isForeign };
     } catch (error) {

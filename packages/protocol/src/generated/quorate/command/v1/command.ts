@@ -48,6 +48,15 @@ export type Command = {
    * its lease checkpoints count from this date.
    */
   dateMs?: number | undefined;
+  /**
+   * When the leader logged this command and those up to the next timestamp, by the cluster's clock. It is the end of that
+   * millisecond, since 1970. The leader adds it to the first command of each batch.
+   */
+  timestampMs?: number | undefined;
+  /** By how much the cluster's clock was set since this leader's previous timestamp. */
+  clockStepMs?: number | undefined;
+  /** Whether the commands before this one have no timestamp. */
+  isFirstTimestamp?: boolean | undefined;
 };
 
 export const Command: MessageCodec<Command> = {
@@ -125,12 +134,15 @@ export const Command: MessageCodec<Command> = {
     if (message.author !== undefined) Author.encode(message.author, writer.uint32(178).fork()).join();
     if (message.byMember) writer.uint32(184).bool(message.byMember);
     if (message.dateMs !== undefined) writer.uint32(192).uint64(message.dateMs);
+    if (message.timestampMs !== undefined) writer.uint32(200).uint64(message.timestampMs);
+    if (message.clockStepMs !== undefined) writer.uint32(208).int64(message.clockStepMs);
+    if (message.isFirstTimestamp !== undefined) writer.uint32(216).bool(message.isFirstTimestamp);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Command = { requestId: undefined, body: undefined, session: undefined, author: undefined, byMember: false, dateMs: undefined };
+    const message: Command = { requestId: undefined, body: undefined, session: undefined, author: undefined, byMember: false, dateMs: undefined, timestampMs: undefined, clockStepMs: undefined, isFirstTimestamp: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -215,6 +227,15 @@ export const Command: MessageCodec<Command> = {
         case 192:
           message.dateMs = reader.uint64Number();
           break;
+        case 200:
+          message.timestampMs = reader.uint64Number();
+          break;
+        case 208:
+          message.clockStepMs = reader.int64Number();
+          break;
+        case 216:
+          message.isFirstTimestamp = reader.bool();
+          break;
         default:
           reader.skip(tag);
       }
@@ -230,6 +251,9 @@ export const Command: MessageCodec<Command> = {
       author: ifPresent(base.author, Author.create),
       byMember: base.byMember ?? false,
       dateMs: base.dateMs ?? undefined,
+      timestampMs: base.timestampMs ?? undefined,
+      clockStepMs: base.clockStepMs ?? undefined,
+      isFirstTimestamp: base.isFirstTimestamp ?? undefined,
     };
   },
   fromPartial: (base) => Command.create(base),

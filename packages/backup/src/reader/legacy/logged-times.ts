@@ -1,7 +1,7 @@
 import type { StoreEntry } from '@quorate/kv';
 import type { TimeMark } from '@quorate/protocol';
-import { clockToleranceMs, type Mark } from '../format/object-name.ts';
-import { decodeEntry } from '../format/segment.ts';
+import { clockToleranceMs, type Mark } from '../../format/object-name.ts';
+import { decodeEntry } from '../../format/segment.ts';
 
 /** The state of a time may lack the writes of so many milliseconds before it. */
 export const precisionMs = 200;

@@ -1,5 +1,6 @@
 import type { MonotonicMs } from '@quorate/raft';
-import type { Driver } from './driver/driver.ts';
+import type { Driver } from '../../driver/driver.ts';
+import type { Feature } from '../../driver/feature.ts';
 
 /** Up to this wait, the time of an entry is still within the precision of a restore by time. */
 const waitMaxMs = 100;
@@ -8,7 +9,7 @@ const waitMaxMs = 100;
  * Notices that a member's disk or process stands still. Others may apply entries and answer clients meanwhile, even if this
  * member leads, so the time at which it applies those entries is not the time at which they took effect.
  */
-export class ApplyStall {
+export class ApplyStall implements Feature {
   readonly #driver: Driver;
   #appliedIndex = 0;
   /** Since when committed entries have waited without any being applied. */
@@ -29,6 +30,10 @@ export class ApplyStall {
   /** Until when this member knew of no committed entry beyond those that it has applied. */
   get upToDateMs(): MonotonicMs {
     return Math.min(this.#waitingSinceMs, this.#observedMs);
+  }
+
+  stepped(): void {
+    this.observe();
   }
 
   /** Call it after each step of the core and each apply. Returns the last entry that may have taken effect long before it is applied. */

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { catalogOf } from '../format/catalog.ts';
-import { newChainName, objectName } from '../format/object-name.ts';
-import { encodeSegment } from '../format/segment.ts';
-import { createSealer } from '../node/sealer.ts';
-import { MemoryBucket } from '../testing/memory-bucket.ts';
-import { BackupReader } from './backup-reader.ts';
+import { catalogOf } from '../../format/catalog.ts';
+import { newChainName, objectName } from '../../format/object-name.ts';
+import { encodeSegment } from '../../format/segment.ts';
+import { createSealer } from '../../node/sealer.ts';
+import { MemoryBucket } from '../../testing/memory-bucket.ts';
+import { BackupReader } from '../backup-reader.ts';
 
 /** A segment of one write, in the older format unless it has `earliestMs`, or the snapshot that begins a new chain. */
 type Upload = { wallMs: number; earliestMs?: number; isDamaged?: true; beginsChain?: true };
@@ -43,30 +43,30 @@ const found: Upload = { earliestMs: 0, wallMs: 12_500 };
 const newChain: Upload = { beginsChain: true, wallMs: 11_000 };
 const early: Upload = { earliestMs: 3000, wallMs: 13_000 };
 const late: Upload = { earliestMs: 5000, wallMs: 15_000 };
-const sides = (upper: number) => new RegExp(`sides are revision 5, .* and revision ${upper}, `);
+const refusal = /clocks .* disagree\. Choose a state/;
 
 test('a date of the older format is doubted if a write after it may be before the time', async () => {
   for (const count of [1, 2, 3, 20]) {
-    await assert.rejects(revisionIn(...older(count), early, late), sides(6 + count));
-    await assert.rejects(revisionIn(...older(count), found, found, early, late), sides(8 + count));
+    await assert.rejects(revisionIn(...older(count), early, late), refusal);
+    await assert.rejects(revisionIn(...older(count), found, found, early, late), refusal);
     assert.equal(await revisionIn(...older(count), found, late), 5);
     assert.equal(await revisionIn(...older(count)), 5);
   }
 });
 
 test('the write that puts a date in doubt may be in the next chain', async () => {
-  await assert.rejects(revisionIn({ wallMs: 10_000 }, newChain, early, late), sides(7));
+  await assert.rejects(revisionIn({ wallMs: 10_000 }, newChain, early, late), refusal);
   assert.equal(await revisionIn({ wallMs: 10_000 }, newChain, late), 5);
 });
 
 test('the first date of a chain is doubted even if its first segment has no earliest date', async () => {
-  await assert.rejects(revisionIn(newChain, ...older(1), early), sides(7));
-  await assert.rejects(revisionIn(newChain, found, early), sides(7));
+  await assert.rejects(revisionIn(newChain, ...older(1), early), refusal);
+  await assert.rejects(revisionIn(newChain, found, early), refusal);
   assert.equal(await revisionIn(newChain, found, late), 5);
 });
 
-test('a late date of the older format does not end the later side of a refusal', async () => {
-  await assert.rejects(revisionIn({ earliestMs: 0, wallMs: 10_000 }, ...older(2), early, late), sides(9));
+test('no revision is offered before a late date of the older format', async () => {
+  await assert.rejects(revisionIn({ earliestMs: 0, wallMs: 10_000 }, ...older(2), early, late), refusal);
 });
 
 test('a damaged segment does not prevent the restore of a time before it', async () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { catalogOf } from '../format/catalog.ts';
-import { newChainName, objectName } from '../format/object-name.ts';
-import { encodeSegment } from '../format/segment.ts';
-import { createSealer } from '../node/sealer.ts';
-import { MemoryBucket } from '../testing/memory-bucket.ts';
-import { BackupReader } from './backup-reader.ts';
+import { catalogOf } from '../../format/catalog.ts';
+import { newChainName, objectName } from '../../format/object-name.ts';
+import { encodeSegment } from '../../format/segment.ts';
+import { createSealer } from '../../node/sealer.ts';
+import { MemoryBucket } from '../../testing/memory-bucket.ts';
+import { BackupReader } from '../backup-reader.ts';
 
 /** The revision at a time. The backup begins with revision 5 at 1 s. Each segment has the older format, and a write for each date. */
 async function revisionAt(wallMs: number, ...segments: (readonly number[])[]): Promise<number> {
@@ -31,18 +31,18 @@ async function revisionAt(wallMs: number, ...segments: (readonly number[])[]): P
   return (await new BackupReader(source, catalog).locate({ kind: 'time', wallMs })).point.revision;
 }
 
-const sides = (upper: number) => new RegExp(`disagree.* sides are revision 5, .* and revision ${upper}, `);
+const refusal = /clocks .* disagree\. Choose a state/;
 
 test('a step back that no name shows puts the dates before it in doubt', async () => {
   for (const endMs of [7400, 9000]) {
     for (const wallMs of [4000, 7000]) {
-      await assert.rejects(revisionAt(wallMs, [7300], [7400], [5000, endMs]), sides(9));
+      await assert.rejects(revisionAt(wallMs, [7300], [7400], [5000, endMs]), refusal);
     }
   }
 });
 
 test('a step back is found after late dates that stretch over seconds', async () => {
-  await assert.rejects(revisionAt(7000, [8000], [10_000], [12_000], [6000, 13_000]), sides(10));
+  await assert.rejects(revisionAt(7000, [8000], [10_000], [12_000], [6000, 13_000]), refusal);
 });
 
 test('a time is restored if the dates after it are in order, or go back to a later one', async () => {

@@ -1,7 +1,7 @@
-import { BackupError } from '../format/backup-error.ts';
-import type { SegmentObject } from '../format/object-name.ts';
-import type { SegmentMark } from '../format/segment.ts';
-import { type BackupSource, fetchSegment } from './chain-reader.ts';
+import { BackupError } from '../../format/backup-error.ts';
+import type { SegmentObject } from '../../format/object-name.ts';
+import type { SegmentMark } from '../../format/segment.ts';
+import { type BackupSource, fetchSegment } from '../chain-reader.ts';
 
 /**
  * The first mark of `segments` whose earliest date is known, or null. Segments of the older format have none. They come first

@@ -1,6 +1,6 @@
-import { BackupError } from '../format/backup-error.ts';
-import { clockToleranceMs, type SegmentObject } from '../format/object-name.ts';
-import type { ReadSegment } from './chain-reader.ts';
+import { BackupError } from '../../format/backup-error.ts';
+import { clockToleranceMs, type SegmentObject } from '../../format/object-name.ts';
+import type { ReadSegment } from '../chain-reader.ts';
 
 /** After a long pause in the writes, a restore would otherwise download the segments of as long a time. */
 const readSegmentsMax = 64;

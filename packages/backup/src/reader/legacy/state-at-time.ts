@@ -1,10 +1,17 @@
+// Reads the times of backups from before cluster version 6. Its rules are frozen, like the formats that it reads.
 import { isAuthChange, type StoreEntry } from '@quorate/kv';
-import { BackupError } from '../format/backup-error.ts';
-import type { Chain } from '../format/catalog.ts';
-import { type BackupObject, clockToleranceMs, type Mark, type SegmentObject } from '../format/object-name.ts';
-import type { SegmentMark } from '../format/segment.ts';
-import { type BackupSource, fetchSegment, type ReadSegment, segmentsBetween } from './chain-reader.ts';
-import { type ChainSpan, spansAfter, spansAround, stateAfterGap, unknownMoment } from './choose-span.ts';
+import { advice, flag, flags, joinAdvice } from '@quorate/protocol/internal';
+import { BackupError } from '../../format/backup-error.ts';
+import type { Chain } from '../../format/catalog.ts';
+import {
+  type BackupObject,
+  clockToleranceMs,
+  type Mark,
+  type SegmentObject,
+} from '../../format/object-name.ts';
+import type { SegmentMark } from '../../format/segment.ts';
+import { type BackupSource, fetchSegment, type ReadSegment, segmentsBetween } from '../chain-reader.ts';
+import { type ChainSpan, spansAfter, spansAround, stateAfterGap } from '../choose-span.ts';
 import { firstMarkWithEarliest } from './first-earliest.ts';
 import { hiddenStepsBack } from './hidden-steps.ts';
 import { LoggedTimes, precisionMs } from './logged-times.ts';
@@ -21,7 +28,7 @@ type Step = Required<SegmentMark> & {
 /** A date that is later than the reader's by more than this is from a wrong clock. */
 const futureToleranceMs = 5_000;
 
-/** Finds the state that a span of `chains` had at a time (FORMAT.md, "Times"). Rejects with a BackupError `moment` rather than guess. */
+/** Finds the state that a span of `chains` had at a time (FORMAT.md, "Times of older formats"). Rejects with a BackupError `moment` rather than guess. */
 export function stateAtTime(
   source: BackupSource,
   chains: readonly Chain[],
@@ -56,12 +63,11 @@ class TimeSearch {
     const later = this.#segments.filter(({ index }) => index > named.index);
     const hidden = await hiddenStepsBack(later, this.#wallMs - named.wallMs, (object) => this.#fetch(object));
     const before = await this.#lastMarkBefore(named, later, hidden);
-    if (await this.#seemsTooEarly(before))
-      throw await this.#clocksDisagree(await this.#firstCandidate(), before);
+    if (await this.#seemsTooEarly(before)) throw this.#clocksDisagree();
     for await (const step of this.#stepsAfter(before)) {
       if (step.earliestMs > this.#wallMs - precisionMs) {
         const doubted = this.#lastDoubtedFrom(step) ?? (await this.#stepBackOver(step, hidden));
-        if (doubted !== undefined) throw await this.#clocksDisagree(before, doubted);
+        if (doubted !== undefined) throw this.#clocksDisagree();
         return before;
       }
       const hasChange =
@@ -86,7 +92,7 @@ class TimeSearch {
       segments.some(({ wallMs }) => wallMs + clockToleranceMs < start.wallMs) ||
       (segments[0] !== undefined && (await this.#mayBeginBefore(segments[0]))) ||
       (await this.#earlyMarkAfter(start)) !== null;
-    if (isDoubted) throw await this.#clocksDisagree(before, end);
+    if (isDoubted) throw this.#clocksDisagree();
   }
 
   async #mayBeginBefore(object: SegmentObject): Promise<boolean> {
@@ -139,26 +145,6 @@ class TimeSearch {
         ? this
         : new TimeSearch(this.#source, this.#chains, place, this.#wallMs),
     );
-  }
-
-  /** The state that the time means if the earlier of two clocks was right. It is the oldest state if all are dated later. */
-  async #firstCandidate(): Promise<Mark> {
-    const { start } = this.#place.span;
-    if (start.wallMs > this.#wallMs) {
-      const earlier = this.#searches()
-        .flatMap((search) => search.#objects)
-        .filter(({ index }) => index <= start.index);
-      const at = earlier.findIndex(({ wallMs }) => wallMs > this.#wallMs);
-      return earlier[Math.max(0, at - 1)] ?? start;
-    }
-    const at = this.#objects.findIndex(({ wallMs }, next) => {
-      const isLast = (this.#objects[next + 1]?.wallMs ?? 0) < wallMs;
-      return isLast || wallMs > this.#wallMs;
-    });
-    const object = this.#objects[at] ?? start;
-    const marks = object.kind === 'segment' ? (await this.#fetch(object)).marks : [];
-    const mark = marks.findLast(({ index, wallMs }) => index >= start.index && wallMs <= this.#wallMs);
-    return mark ?? this.#objects[at - 1] ?? object;
   }
 
   /**
@@ -262,16 +248,29 @@ class TimeSearch {
     const isOpenEnded = after === null && times.nextMs === 0;
     const last = (isOpenEnded ? this.#afterGap() : undefined) ?? open.at(-1) ?? before;
     const isFuture = times.nextMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs;
-    if (isClockDoubted || isFuture || !times.isInOrder) throw await this.#clocksDisagree(before, last);
+    if (isClockDoubted || isFuture || !times.isInOrder) throw this.#clocksDisagree();
     const { revision, wallMs, highest, isKnown } = times.conclude(last.revision);
     if (isKnown) {
       if (isOpenEnded) await this.#expectNextSpanLater(last);
       return { revision, wallMs, index: open.find((mark) => mark.revision === revision)?.index ?? null };
     }
+    if (this.#hasWrongNameAfter(before)) throw this.#clocksDisagree();
     const reach = isOpenEnded ? await this.#lastCandidate(last) : last;
     const upper = reach.revision > this.#place.span.end.revision ? reach : { revision: highest };
     const sides = revision === highest ? [before, reach] : [{ revision }, upper];
-    throw unknownMoment(this.#place.chain, this.#wallMs, 'unrecorded', sides);
+    throw this.#unrecorded(sides);
+  }
+
+  /** Whether a later object is dated in the reader's future, or before the one that it follows. */
+  #hasWrongNameAfter(mark: Mark): boolean {
+    const later = this.#searches()
+      .flatMap((search) => search.#objects)
+      .filter(({ index }) => index > mark.index);
+    return later.some(
+      ({ wallMs }, at) =>
+        wallMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs ||
+        wallMs + clockToleranceMs < (later[at - 1] ?? mark).wallMs,
+    );
   }
 
   async *#stepsAfter(from: Mark): AsyncGenerator<Step, void> {
@@ -305,12 +304,27 @@ class TimeSearch {
     return this.#fetched;
   }
 
-  /** The state at the time is `lower` or later, and may be as late as `upper` or later still. */
-  async #clocksDisagree(lower: Mark, upper: Mark): Promise<Error> {
-    const sides = [lower, await this.#lastCandidate(upper)];
-    const mayPrecede =
-      lower.wallMs > this.#wallMs && lower === spansAround(this.#chains, this.#place)[0]?.span.start;
-    return unknownMoment(this.#place.chain, this.#wallMs, 'clocks', sides, mayPrecede);
+  /** It offers no revision, because contradictory dates do not show which of them are wrong, or by how much. */
+  #clocksDisagree(): Error {
+    return new BackupError(
+      'moment',
+      advice`the state at ${new Date(this.#wallMs).toISOString()} is not known: the clocks that dated the backup disagree. Choose a state with ${flag('revision')}, and check its keys`,
+    );
+  }
+
+  #unrecorded(
+    sides: readonly { readonly revision: number; readonly index?: number; readonly chain?: string }[],
+  ): Error {
+    const offers = sides
+      .toSorted((a, b) => a.revision - b.revision)
+      .map(
+        ({ revision, index, chain = this.#place.chain.chain }) =>
+          advice`revision ${revision}, with ${flags({ chain, ...(index === undefined ? { revision } : { index }) })}`,
+      );
+    return new BackupError(
+      'moment',
+      advice`the state at ${new Date(this.#wallMs).toISOString()} is not known: the times of the changes around it were not recorded. On its two sides are ${joinAdvice(offers, ', and ')}`,
+    );
   }
 }
 

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeCommand } from '@quorate/kv';
 import type { TimeMark } from '@quorate/protocol';
-import { catalogOf } from '../format/catalog.ts';
-import { type BackupObject, newChainName, objectName } from '../format/object-name.ts';
-import { encodeSegment } from '../format/segment.ts';
-import { createSealer } from '../node/sealer.ts';
-import { MemoryBucket } from '../testing/memory-bucket.ts';
-import { BackupReader } from './backup-reader.ts';
+import { catalogOf } from '../../format/catalog.ts';
+import { type BackupObject, newChainName, objectName } from '../../format/object-name.ts';
+import { encodeSegment } from '../../format/segment.ts';
+import { createSealer } from '../../node/sealer.ts';
+import { MemoryBucket } from '../../testing/memory-bucket.ts';
+import { BackupReader } from '../backup-reader.ts';
 
 const chain = { clusterId: 1n, chain: newChainName(0, 0) };
 const start = { ...chain, kind: 'snapshot', index: 5, revision: 5, wallMs: 1000, link: 0 } as const;
@@ -61,7 +61,7 @@ test('a late upload has the state of a time if no write is missing, or a later t
 
 test('logged times are doubted even if downtime hides most of the error of their clock', async () => {
   const at = (revision: number, dateMs: number): TimeMark => ({ revision, dateMs });
-  const refusal = /clocks .* disagree.* sides are revision 5, .* and revision 9, /;
+  const refusal = /clocks .* disagree\. Choose a state/;
   // A clock that was ahead has logged a date after the upload, or after the date of a later revision.
   await assert.rejects(locate(9, [logged, at(8, 6250)]), refusal);
   await assert.rejects(locate(9, [logged, at(7, 6250)]), refusal);
@@ -80,21 +80,24 @@ test('a chain lasts until the next one begins, unless that date is in doubt', as
     });
     return revisionIn(segment, [{ ...next, revision: 5, wallMs: startMs }]);
   };
-  const refusal = /clocks .* disagree.* revision 5, .* revision 6, /;
+  const refusal = /clocks .* disagree\. Choose a state/;
   assert.equal(await continued(9000, 9500, 9500), 5);
   await assert.rejects(continued(9000, 0, 3000), refusal);
   await assert.rejects(continued(9000, 3000, 9500), refusal);
   await assert.rejects(continued(90_000, 90_500, 90_500), refusal);
 });
 
-test('in the older format, a refusal offers the state after all that a restarted member may have found', async () => {
+test('in the older format, a time is refused among what a restarted member may have found', async () => {
   const marks = [start.wallMs, 5000, 5010, 8000].map((wallMs, at) => ({
     index: 6 + at,
     revision: 6 + at,
     wallMs,
   }));
   const entries = marks.map(({ index }) => ({ index, term: 2, data: null }));
-  await assert.rejects(revisionIn(encodeSegment(chain, 0, { entries, marks }), []), /and revision 8, /);
+  await assert.rejects(
+    revisionIn(encodeSegment(chain, 0, { entries, marks }), []),
+    /clocks .* disagree\. Choose a state/,
+  );
 });
 
 test('in the older format, what a restarted member has found may fill several segments', async () => {
@@ -117,17 +120,17 @@ function segmentOf(id: typeof chain, link: number, index: number, ...dates: [num
   return encodeSegment(id, link, { entries, marks });
 }
 
-test('a refusal offers the state after all writes whose doubted dates may be before the time', async () => {
+test('a time is refused if writes with doubted dates may be before it', async () => {
   const ahead = segmentOf(chain, 0, 6, [6, 0, 20_000]);
   const back = segmentOf(chain, ahead.object.link, 7, [7, 0, 3000], [8, 3500, 20_000], [9, 4500, 20_100]);
-  await assert.rejects(revisionIn([ahead, back], []), /On its two sides are revision 5, .* and revision 8, /);
+  await assert.rejects(revisionIn([ahead, back], []), /clocks .* disagree\. Choose a state/);
 });
 
-test('a refusal offers a state of a later chain if that began with a doubted date', async () => {
+test('a refusal offers nothing before a later chain that began with a doubted date', async () => {
   const doubted = segmentOf(chain, 0, 6, [6, 2000, 8000]);
   const later = segmentOf(next, 0, 21, [13, 3000, 9100], [14, 3900, 9900], [15, 4100, 10_100]);
   const sides = new RegExp(`sides are revision 5, .* revision 14, with --chain ${next.chain} --index 22`);
-  await assert.rejects(revisionIn([doubted, later], [next]), sides);
+  await assert.rejects(revisionIn([doubted, later], [next]), /clocks .* disagree\. Choose a state/);
   await assert.rejects(revisionIn([segmentOf(chain, 0, 6, [6, 0, 8000]), later], [next]), sides);
 });
 
@@ -143,16 +146,13 @@ test('logged times do not end the search if the next chain began with a doubted 
   const continued = (earliestMs: number) =>
     revisionIn([late, segmentOf(next, 0, 21, [8, earliestMs, 9500])], [{ ...next, revision: 7 }]);
   assert.equal(await continued(9500), 7);
-  await assert.rejects(continued(3000), /On its two sides are revision 7, .* and revision 8, /);
+  await assert.rejects(continued(3000), /clocks .* disagree\. Choose a state/);
 });
 
-test('a refusal offers no lower side that is dated after the time without saying so', async () => {
+test('a time is refused if an earlier state is dated after it', async () => {
   const behind = segmentOf(next, 0, 21, [13, 2000, 2000]);
-  await assert.rejects(revisionIn(behind, [next]), /On its two sides are revision 5, .* and revision 13, /);
-  await assert.rejects(
-    revisionIn(behind, [], next),
-    /may be before the oldest backup. If not, on its two sides are revision 12, .* and revision 13, /,
-  );
+  await assert.rejects(revisionIn(behind, [next]), /clocks .* disagree\. Choose a state/);
+  await assert.rejects(revisionIn(behind, [], next), /clocks .* disagree\. Choose a state/);
 });
 
 test('a time is refused if the dates go back later, and the writes around that may be before it', async () => {
@@ -161,8 +161,8 @@ test('a time is refused if the dates go back later, and the writes around that m
     return revisionIn([ahead, segmentOf(chain, ahead.object.link, 8, [8, 0, foundMs], [9, 6000, 6000])], []);
   };
   assert.equal(await corrected(9000, 5000), 5);
-  await assert.rejects(corrected(3500, 5000), /sides are revision 5, .* and revision 9, /);
-  await assert.rejects(corrected(9000, 4200), /sides are revision 5, .* and revision 9, /);
+  await assert.rejects(corrected(3500, 5000), /clocks .* disagree\. Choose a state/);
+  await assert.rejects(corrected(9000, 4200), /clocks .* disagree\. Choose a state/);
 });
 
 test('a time is refused within one revision if a change of users may be on either side of it', async () => {
@@ -186,4 +186,14 @@ test('a time is refused within one revision if a change of users may be on eithe
   assert.equal(await between(userChange, 5000, 5000), 6);
   assert.equal(await between(userChange, 0, 3000), 6);
   assert.equal(await between(null, 0, 5000), 6);
+});
+
+test('unrecorded times offer no revisions if the names after them are from a wrong clock', async () => {
+  const marks = (...revisions: number[]) =>
+    revisions.map((revision) => ({ revision, dateMs: revision < 8 ? 2000 : 4900 }));
+  await assert.rejects(locate(9, marks(7, 8)), /sides are revision 7, .* and revision 8, /);
+  await assert.rejects(
+    locate(9, marks(7, 8), { ...next, wallMs: 86_400_000 }),
+    /clocks .* disagree\. Choose a state/,
+  );
 });

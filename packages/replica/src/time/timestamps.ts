@@ -1,0 +1,115 @@
+import { logClockOf, timestampsVersion, withTimestamp } from '@quorate/kv/internal';
+import type { MonotonicMs, Proposal } from '@quorate/raft';
+import type { Driver } from '../driver/driver.ts';
+import type { Feature, Timestamper } from '../driver/feature.ts';
+import { type ClusterDate, type Measurement, pingToleranceMs } from './cluster-date.ts';
+
+/** While the log grows, the leader compares the clocks this often, because those of the others may be set. */
+const measureEveryMs = 1_000;
+
+/**
+ * Keeps the cluster's clock, and logs it with each batch of commands (DESIGN.md, "History and its times"). Followers keep it too,
+ * so that a new leader need not wait for it. When this host's clock is set, the cluster's follows only if the voters confirm that.
+ */
+export class Timestamps implements Feature, Timestamper {
+  readonly #driver: Driver;
+  readonly #date: ClusterDate;
+  /** The cluster's clock minus this host's. */
+  #skewMs = 0;
+  /** This host's clock minus its monotonic clock, and its suspensions, at the last reading. */
+  #ownMs: number;
+  #suspendedMs = 0;
+  #hasAsked = false;
+  #isAsking = false;
+  #hasMeasured = false;
+  #dueMs: MonotonicMs = -Infinity;
+  /** By how much the cluster's clock was set since the last timestamp. */
+  #stepMs = 0;
+  /** The last timestamp. The next one repeats its flags if the core has refused its command. */
+  #last = { term: 0, index: 0, wallMs: 0, stepMs: 0, isFirst: false };
+
+  constructor(driver: Driver, date: ClusterDate) {
+    this.#driver = driver;
+    this.#date = date;
+    this.#ownMs = date.ownMs();
+  }
+
+  /** Whether the cluster version has timestamps. */
+  get isOn(): boolean {
+    return this.#driver.store.versions.clusterVersion >= timestampsVersion;
+  }
+
+  /** Writes wait for one attempt only, so that a failure of pings does not stop them. */
+  get isReady(): boolean {
+    if (this.#hasAsked || !this.isOn || this.#driver.core.role !== 'leader') return true;
+    void this.#measure();
+    return false;
+  }
+
+  /** The cluster's clock, in milliseconds since 1970. */
+  nowMs(): number {
+    const { clock } = this.#driver;
+    const wallMs = clock.wallMs();
+    const ownMs = wallMs - clock.monotonicMs();
+    if (Math.abs(ownMs - this.#ownMs) > pingToleranceMs) {
+      const suspendedMs = this.#date.suspendedMs();
+      this.#skewMs -= ownMs - this.#ownMs - (suspendedMs - this.#suspendedMs);
+      this.#suspendedMs = suspendedMs;
+      this.#dueMs = -Infinity;
+    }
+    this.#ownMs = ownMs;
+    return wallMs + this.#skewMs;
+  }
+
+  stamp(proposals: readonly Proposal[]): readonly Proposal[] {
+    const { core, store } = this.#driver;
+    const { role, term, log } = core.state;
+    const [first] = proposals;
+    if (role.kind !== 'leader' || first === undefined || !this.isOn) return proposals;
+    const last = this.#last;
+    const isNewTerm = term !== last.term;
+    const wasRefused = last.index > log.lastIndex;
+    this.#last = {
+      term,
+      index: log.lastIndex + 1,
+      wallMs: Math.max(0, Math.floor(this.nowMs())) + 1,
+      // A leader in between may have logged the step.
+      stepMs: isNewTerm ? 0 : this.#stepMs + (wasRefused ? last.stepMs : 0),
+      isFirst: isNewTerm ? logClockOf(store) === null : wasRefused && last.isFirst,
+    };
+    this.#stepMs = 0;
+    if (this.#dueMs === Infinity) this.#dueMs = this.#driver.clock.monotonicMs() + measureEveryMs;
+    return proposals.with(0, { id: first.id, data: withTimestamp(first.data, this.#last) });
+  }
+
+  ticked(nowMs: MonotonicMs): void {
+    this.nowMs();
+    if (nowMs >= this.#dueMs && this.#driver.core.leader !== null && this.isOn) void this.#measure();
+  }
+
+  async #measure(): Promise<void> {
+    if (this.#isAsking) return;
+    this.#isAsking = true;
+    this.#dueMs = Infinity;
+    const measurement = await this.#date.measure();
+    this.#isAsking = false;
+    this.#hasAsked = true;
+    if (measurement !== null) this.#adopt(measurement);
+    if (measurement === null || measurement.highMs - measurement.lowMs > pingToleranceMs)
+      this.#dueMs = this.#driver.clock.monotonicMs() + measureEveryMs;
+    this.#driver.wake();
+  }
+
+  /** While the voters are split, the clock stays. At a start, it is the earlier side, unless the log is past that. */
+  #adopt({ lowMs, highMs, ownMs, atMs }: Measurement): void {
+    this.nowMs();
+    const isLowPassed = atMs + lowMs + pingToleranceMs < (logClockOf(this.#driver.store)?.wallMs ?? 0);
+    const wantedMs = this.#hasMeasured ? this.#skewMs : isLowPassed ? Infinity : -Infinity;
+    const skewMs = Math.min(Math.max(wantedMs, lowMs - ownMs), highMs - ownMs);
+    const isStep = Math.abs(skewMs - this.#skewMs) > pingToleranceMs;
+    if (isStep) this.#stepMs += Math.round(skewMs - this.#skewMs);
+    // A smaller difference is the noise of the pings.
+    if (isStep || skewMs === 0) this.#skewMs = skewMs;
+    this.#hasMeasured = true;
+  }
+}
