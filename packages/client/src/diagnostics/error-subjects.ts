@@ -35,27 +35,15 @@ const finders: readonly (readonly [RegExp, FindSubject])[] = [
   [/^(schedule$|jobs\.)/, (_, name) => named('job', name)],
 ];
 
-/** Wraps a method, so that what it throws or rejects with names the method and its subject. An iterator names its own errors. */
-export function namingErrors<Result extends object>(
-  operation: string,
-  plain: (this: unknown, ...values: unknown[]) => Result,
-): (this: unknown, ...values: unknown[]) => Result {
+/** Throws the error of a call again. `first` is its first argument, and `runsProgram` says that it was given a function. */
+export type Rethrow = (error: unknown, self: unknown, first: unknown, runsProgram: boolean) => never;
+
+/** Lets the errors of a method name the method and its subject. */
+export function namingErrors(operation: string): Rethrow {
   const find = finders.find(([pattern]) => pattern.test(operation))?.[1];
-  const fail = (error: unknown, self: unknown, first: unknown, runsProgram: boolean): never => {
+  return (error, self, first, runsProgram) => {
     // A function of the program may have passed on the error of another call, which must stay as it is.
     if (runsProgram && error instanceof QuorateError && error.operation !== undefined) throw error;
     throw withSubject(error, { operation, ...find?.(self, first) });
   };
-  function method(this: unknown, first?: unknown, second?: unknown): Result {
-    const runsProgram = typeof first === 'function' || typeof second === 'function';
-    try {
-      const result = plain.apply(this, arguments as unknown as unknown[]);
-      if (!('then' in result)) return result;
-      const promise = result as unknown as Promise<unknown>;
-      return promise.then(undefined, (error: unknown) => fail(error, this, first, runsProgram)) as Result;
-    } catch (error) {
-      return fail(error, this, first, runsProgram);
-    }
-  }
-  return Object.defineProperties(method, { name: { value: plain.name }, length: { value: plain.length } });
 }

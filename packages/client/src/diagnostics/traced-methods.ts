@@ -14,7 +14,7 @@ import {
   isTracing,
   start,
 } from './call-context.ts';
-import { namingErrors } from './error-subjects.ts';
+import { namingErrors, type Rethrow } from './error-subjects.ts';
 import { type TracedCall, toTracedError } from './messages.ts';
 
 type Steps = AsyncGenerator<unknown, unknown, unknown>;
@@ -44,20 +44,34 @@ export function traceMethods<Instance extends object>(
   for (const [name, { value }] of Object.entries<PropertyDescriptor>(methods)) {
     const exception = exceptions[name as keyof Instance];
     if (typeof value !== 'function' || name === 'constructor' || exception === 'no-call') continue;
-    const plain = namingErrors(prefix + name, value as Method);
+    const rethrow = namingErrors(prefix + name);
+    const plain = wrap(value as Method, rethrow, null);
     const traced = exception === 'background' ? detached(name, plain) : published(prefix + name, plain);
     Object.defineProperty(prototype, name, {
-      value: either(plain, traced),
+      value: wrap(value as Method, rethrow, traced),
       configurable: true,
       writable: true,
     });
   }
 }
 
-/** V8 allocates nothing for `arguments` that are only passed on by `apply`. */
-function either(plain: Method, traced: Method): Method {
-  function method(this: unknown): ReturnType<Method> {
-    return (isTracing() && isProgram() ? traced : plain).apply(this, arguments as unknown as unknown[]);
+/**
+ * The only layer around a method while nobody subscribes. It passes errors to `rethrow`, but an iterator names its own. With a
+ * subscriber, the calls of the program go to `traced` instead.
+ */
+function wrap(plain: Method, rethrow: Rethrow, traced: Method | null): Method {
+  function method(this: unknown, first?: unknown, second?: unknown): ReturnType<Method> {
+    // V8 allocates nothing for `arguments` that are only passed on by `apply`.
+    if (traced !== null && isTracing() && isProgram())
+      return traced.apply(this, arguments as unknown as unknown[]);
+    const runsProgram = typeof first === 'function' || typeof second === 'function';
+    try {
+      const result = plain.apply(this, arguments as unknown as unknown[]);
+      if (!('then' in result)) return result;
+      return result.then(undefined, (thrown: unknown) => rethrow(thrown, this, first, runsProgram));
+    } catch (thrown) {
+      return rethrow(thrown, this, first, runsProgram);
+    }
   }
   return Object.defineProperties(method, { name: { value: plain.name }, length: { value: plain.length } });
 }
