@@ -74,9 +74,10 @@ export class CallLimiter {
   }
 
   release(end: CallEnd = 'answered'): void {
-    if (this.#backlog.size > 0) this.#backlog.noteEnd(end, this.#countEnd());
+    const isAwaited = this.#backlog.size > 0;
+    if (isAwaited) this.#backlog.noteEnd(end, this.#countEnd());
     this.#active -= 1;
-    this.#admitWaiting();
+    if (isAwaited) this.#admitWaiting();
     if (this.#active === 0) this.#closed?.resolve();
   }
 

@@ -80,6 +80,10 @@ export class PreparedCall<Response extends object = object, Request extends obje
   readonly trace: TracedCall | null;
   readonly signal: AbortSignal | undefined;
   readonly readIn: History | undefined;
+  readonly isOperation: boolean;
+  /** A call about the member at one endpoint is how tools find out that endpoints belong to different clusters. */
+  readonly isForAnyCluster: boolean;
+  readonly wantsSession: boolean;
   /** The id of a write in the client session. Null for other calls, and if the cluster has no sessions. */
   writeId: WriteId | null = null;
   /** Null unless it writes keys. */
@@ -116,24 +120,14 @@ export class PreparedCall<Response extends object = object, Request extends obje
     this.#method = method;
     this.#kind = kind;
     this.#operation = operation ?? operationMethodOf(method.path, request);
+    this.isOperation = this.#operation !== null;
+    this.isForAnyCluster = typeof to !== 'string' && !this.isOperation;
+    this.wantsSession = kind === 'session-write';
     this.body = body;
     if (this.body.length > requestMaxBytes) {
       const message = `the request is too large: ${this.body.length} bytes, and at most ${requestMaxBytes} are sent`;
       throw new QuorateError('request-too-large', message);
     }
-  }
-
-  get isOperation(): boolean {
-    return this.#operation !== null;
-  }
-
-  /** A call about the member at one endpoint is how tools find out that endpoints belong to different clusters. */
-  get isForAnyCluster(): boolean {
-    return typeof this.to !== 'string' && !this.isOperation;
-  }
-
-  get wantsSession(): boolean {
-    return this.#kind === 'session-write';
   }
 
   /** Whether another member may have the method if one does not. */

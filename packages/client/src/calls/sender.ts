@@ -138,14 +138,15 @@ export class Sender implements LegSender {
   /** Sends a request to one endpoint, and connects first if necessary. Never throws. */
   transmit(request: Sendable, route: Route, race: Race | null): Promise<UnaryResult> {
     try {
-      return route.connection.isReady ? this.#ask(request, route) : this.#connectAndAsk(request, route, race);
+      if (!route.connection.isReady) return this.#connectAndAsk(request, route, race);
+      request.noteSent(this.order, route);
+      return this.#ask(request, route);
     } catch (error) {
       return rejected(error);
     }
   }
 
   #ask(request: Sendable, route: Route): Promise<UnaryResult> {
-    if (route.connection.isReady) request.noteSent(this.order, route);
     const nowMs = this.settings.clock.nowMs();
     this.discovery.refreshIfDue(nowMs);
     // In a long queue, a write that went on to another member after half of its time would only take a second place in the
@@ -161,7 +162,9 @@ export class Sender implements LegSender {
     this.discovery.refreshIfDue(clock.nowMs());
     const waitMs = Math.max(1, Math.min(connectTimeoutMs, request.deadlineMs - clock.nowMs()));
     const isLate = (await route.connection.connect(waitMs, request.signal)) === 'gave-up';
-    return isLate || race?.isOver === true ? notConnected : this.#ask(request, route);
+    if (isLate || race?.isOver === true) return notConnected;
+    if (route.connection.isReady) request.noteSent(this.order, route);
+    return this.#ask(request, route);
   }
 
   /** Reports the result of an attempt, and translates a failure. */

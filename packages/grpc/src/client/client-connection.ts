@@ -56,7 +56,7 @@ export class ClientConnection implements ConnectionUser {
 
   /** The server has greeted, has not said goodbye, and is there as far as anyone knows. */
   get takesCalls(): boolean {
-    return this.#isGreeted && !this.#isLeaving && !this.isLost;
+    return this.#isGreeted && !this.#isLeaving && !this.#http2.isLost;
   }
 
   /** Whether the server has said that it answers all calls itself, so that no HTTP/2 proxy is in between. */
