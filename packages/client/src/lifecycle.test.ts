@@ -46,6 +46,20 @@ test('close ends queued calls and calls in flight, and resolves when they have s
   await client.close();
 });
 
+test('close resolves after a call has settled, however many methods pass its result on', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = new QuorateClient({ endpoints: cluster.endpoints });
+  for (const closed of [client.namespace('inner/'), client]) {
+    const nested = async (depth: number): Promise<unknown> =>
+      await (depth === 0 ? closed.get('a') : nested(depth - 1));
+    let isSettled = false;
+    const call = Promise.allSettled([nested(100)]).then(() => (isSettled = true));
+    await closed.close();
+    assert.equal(isSettled, true);
+    await call;
+  }
+});
+
 test('close ends a pause between attempts', async () => {
   const client = new QuorateClient({
     endpoints: '127.0.0.1:1',

@@ -1,3 +1,4 @@
+import { nextTick } from 'node:process';
 import {
   clusterService,
   type Compare,
@@ -33,8 +34,6 @@ export type HeldWrites = { sendIndividually(): void };
 /** The calls of a batch have no path of their own. */
 type EndedCall = Pick<PreparedCall, 'writeId' | 'ticket'> & { readonly path?: string };
 
-/** The most public methods that call each other, as `lock` calls `grantLease`, which calls `createLease`. */
-const nestedMethodsMax = 4;
 const txnPath = kvService.methods.txn.path;
 const revokePath = leaseService.methods.leaseRevoke.path;
 
@@ -302,9 +301,14 @@ export class Caller implements MemberLister {
   }
 }
 
-/** Each public method between the program and a call passes its end on one microtask later, to name itself in an error. */
+/**
+ * Resolves when the program has the results of the calls that have ended. Each method in between passes a result on in a microtask,
+ * and a tick that is queued by a microtask runs only when none is left. The client's clock would not do, because that of a
+ * simulated process may have stopped.
+ */
 export async function passOnResults(): Promise<void> {
-  for (let method = 0; method < nestedMethodsMax; method += 1) await Promise.resolve();
+  await Promise.resolve();
+  await new Promise<void>((resolve) => nextTick(resolve));
 }
 
 function endOf({ kind }: PreparedCall, error: unknown): CallEnd {
