@@ -91,6 +91,8 @@ export class PutBatch implements Sendable {
   readonly puts: BatchedPut[] = [];
   /** The earliest of all puts. */
   deadlineMs = Infinity;
+  /** The puts that came behind an unfinished write. No other put ever gets a predecessor. */
+  readonly #followers: BatchedPut[] = [];
   readonly #writer = new BinaryWriter();
   #body: Uint8Array | null = null;
 
@@ -121,9 +123,8 @@ export class PutBatch implements Sendable {
   }
 
   maySend(order: WriteOrder, route: Route): boolean {
-    return this.puts.every(
-      ({ ticket, writeId: id }) =>
-        ticket.blocker === null || order.maySend(ticket, { route, id, batch: this }),
+    return this.#followers.every(({ ticket, writeId: id }) =>
+      order.maySend(ticket, { route, id, batch: this }),
     );
   }
 
@@ -147,21 +148,27 @@ export class PutBatch implements Sendable {
     put.valueAt = this.#writer.uint32(batchTags.key).bytes(key).length;
     put.end = this.#writer.uint32(batchTags.value).bytes(value).length;
     this.puts.push(put);
+    if (put.ticket.blocker !== null) this.#followers.push(put);
     this.deadlineMs = Math.min(this.deadlineMs, put.deadlineMs);
   }
 
   /** The encoded PutManyRequest. No put may be added afterwards. */
   #finish(order: WriteOrder): Uint8Array {
     if (this.#body !== null) return this.#body;
-    // A put with a barrier is in no batch, so each has at most one predecessor.
-    const sequences = this.puts.map(({ ticket, writeId }) => order.predecessors(ticket, writeId)?.[0] ?? 0);
     const rest = PutManyRequest.create({
       ...this.puts[0]?.writeId.stamp(),
       sequences: this.puts.map(({ writeId }) => writeId.sequence),
       nonces: this.puts.map(({ writeId }) => writeId.nonce),
-      predecessors: sequences.some((each) => each !== 0) ? { sequences } : undefined,
+      predecessors: this.#predecessors(order),
     });
     return (this.#body = PutManyRequest.encode(rest, this.#writer).finish());
+  }
+
+  #predecessors(order: WriteOrder): PutManyRequest['predecessors'] {
+    if (this.#followers.length === 0) return undefined;
+    // A put with a barrier is in no batch, so each has at most one predecessor.
+    const sequences = this.puts.map(({ ticket, writeId }) => order.predecessors(ticket, writeId)?.[0] ?? 0);
+    return sequences.some((each) => each !== 0) ? { sequences } : undefined;
   }
 
   /** One of the puts as a call of its own, without encoding it again. No put may be added afterwards. */

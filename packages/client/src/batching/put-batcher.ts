@@ -49,7 +49,8 @@ export class PutBatcher implements HeldWrites {
     DirectWrites.of(caller)?.forEach((writes) => writes.noteRequest(putCall(request).method.path, request));
     // This is quicker than Promise.withResolvers.
     return new Promise((resolve) => {
-      if (order.delays(ticket)) this.#wait(new WaitingPut(request, ticket, limit, resolve));
+      if (ticket.blocker !== null && order.delays(ticket))
+        this.#wait(new WaitingPut(request, ticket, limit, resolve));
       else this.#admit(request, ticket, limit, resolve);
     });
   }
@@ -95,9 +96,7 @@ export class PutBatcher implements HeldWrites {
   #add(request: Entry, ticket: WriteTicket, limit: TimeLimit, resolve: BatchedPut['resolve']): void {
     const writeId = this.#caller.sessions.next();
     const { order } = this.#caller.sender;
-    // Unless the cluster checks the order, a put stays in the message of the write that it follows.
-    const goesAlone = ticket.barrier !== null || (ticket.blocker?.batch === null && !order.isChecked);
-    if (writeId === null || goesAlone || !order.maySend(ticket, null)) {
+    if (writeId === null || (ticket.blocker !== null && !this.#mayFollowInBatch(ticket))) {
       const call = new PreparedCall(putCall(PutRequest.create(request)), limit, undefined, Infinity);
       call.writeId = writeId;
       call.ticket = ticket;
@@ -109,6 +108,13 @@ export class PutBatcher implements HeldWrites {
     order.batched(ticket, writeId, batch);
     // A full batch does not wait, so that the member works on it while the callers make more puts.
     if (batch.isFull(this.#callsInFlight)) this.#send();
+  }
+
+  #mayFollowInBatch(ticket: WriteTicket): boolean {
+    const { order } = this.#caller.sender;
+    // Unless the cluster checks the order, a put stays in the message of the write that it follows.
+    const goesAlone = ticket.barrier !== null || (ticket.blocker?.batch === null && !order.isChecked);
+    return !goesAlone && order.maySend(ticket, null);
   }
 
   #open(): PutBatch {
@@ -128,11 +134,11 @@ export class PutBatcher implements HeldWrites {
     const batch = this.#batch;
     if (batch === null) return;
     this.#batch = null;
+    if (batch.puts.length === 1) return this.#beginEach(batch);
     const route = this.#caller.sender.pick('leader');
     const { isReady, takesPutMany = false } = route.connection;
     const isPossible = isReady && takesPutMany && this.#caller.settings.login.isReady;
-    if (batch.puts.length > 1 && isPossible && batch.maySend(this.#caller.sender.order, route))
-      void this.#attempt(batch, route);
+    if (isPossible && batch.maySend(this.#caller.sender.order, route)) void this.#attempt(batch, route);
     else this.#beginEach(batch);
   }
 

@@ -176,7 +176,7 @@ export class Caller implements MemberLister {
    */
   admit(ticket: WriteTicket | null, limit: TimeLimit, signal: AbortSignal | undefined): Promise<void> | null {
     if (ticket === null) return this.limiter.acquire(limit, signal);
-    const behind = this.sender.order.admit(ticket, limit, signal);
+    const behind = ticket.blocker === null ? null : this.sender.order.admit(ticket, limit, signal);
     const wait =
       behind === null
         ? this.#acquireSlot(ticket, limit, signal)

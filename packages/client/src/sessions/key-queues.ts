@@ -31,15 +31,21 @@ export class KeyQueues {
     link.wasBehind = true;
     link.nextBehind = link.ticket.behind;
     link.ticket.behind = link;
+    link.ticket.blocker = last.ticket;
+    last.ticket.wasFollowed = true;
   }
 
   remove(link: KeyLink): void {
     const { earlier, later } = link;
     if (!link.isQueued) return;
     link.earlier = link.later = null;
-    if (earlier !== null) earlier.later = later;
+    if (earlier !== null) {
+      earlier.later = later;
+      link.ticket.blocker = link.ticket.findBlocker();
+    }
     if (later !== null) {
       later.earlier = earlier;
+      later.ticket.blocker = later.ticket.findBlocker();
       return;
     }
     this.#unindex(link);

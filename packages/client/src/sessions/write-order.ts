@@ -271,7 +271,8 @@ export class WriteOrder {
     let followers: Set<WriteTicket> | null = null;
     for (let link = ticket.links; link !== null; link = link.sibling) {
       const follower = link.later?.ticket;
-      this.#removeLink(link);
+      this.#queues.remove(link);
+      if (follower === undefined && link.wasBehind) this.#markHot(link);
       if (follower === undefined) continue;
       if (followers === null && link.sibling === null) this.#wake(follower);
       else (followers ??= new Set()).add(follower);
@@ -280,10 +281,7 @@ export class WriteOrder {
     for (const each of barred ?? []) this.#wake(each);
   }
 
-  #removeLink(link: KeyLink): void {
-    const { later } = link;
-    this.#queues.remove(link);
-    if (later !== null || !link.wasBehind) return;
+  #markHot(link: KeyLink): void {
     this.#hot.add(link.hash);
     this.#endTurnSoon();
   }
@@ -293,7 +291,7 @@ export class WriteOrder {
     ticket.route = route;
     ticket.turn = this.#turn;
     this.#endTurnSoon();
-    this.#wakeFollowers(ticket);
+    if (ticket.wasFollowed) this.#wakeFollowers(ticket);
   }
 
   #wakeFollowers(ticket: WriteTicket): void {
@@ -353,7 +351,10 @@ function forEachFollower(ticket: WriteTicket, visit: (follower: WriteTicket) => 
 function setBarrier(ticket: WriteTicket, barrier: WriteTicket | null, isPostponed: boolean): void {
   ticket.barrier = barrier;
   ticket.isPostponed = isPostponed;
-  if (barrier !== null) (barrier.barred ??= new Set()).add(ticket);
+  ticket.blocker = ticket.findBlocker();
+  if (barrier === null) return;
+  (barrier.barred ??= new Set()).add(ticket);
+  barrier.wasFollowed = true;
 }
 
 function closed(): QuorateError {

@@ -49,7 +49,7 @@ export type WriteState = 'unsent' | 'batched' | 'sent';
  */
 export class WriteTicket {
   links: KeyLink | null = null;
-  /** The links that came behind another write. No other link ever gets an `earlier` one. `blocker` drops those that are free. */
+  /** The links that came behind another write. No other link ever gets an `earlier` one. `findBlocker` drops those that are free. */
   behind: KeyLink | null = null;
   /** The hashes of its links, once `has` needs them. A reservation is asked for each of its calls. */
   hashes: Set<number> | null = null;
@@ -63,6 +63,10 @@ export class WriteTicket {
   isPostponed = false;
   /** The writes whose barrier it is. */
   barred: Set<WriteTicket> | null = null;
+  /** The write for which it would wait. If there are several, it is one of them. Without one, the order lets it do anything. */
+  blocker: WriteTicket | null = null;
+  /** Whether a write has ever been queued right behind it, or barred by it. */
+  wasFollowed = false;
   /** Where the cluster does not check the order. Null if it neither follows a write nor is followed by one before its end. */
   lane: string | null = null;
 
@@ -90,8 +94,8 @@ export class WriteTicket {
   /** When the window let it pass. */
   admittedMs = 0;
 
-  /** The write for which it would wait. If there are several, it is one of them. */
-  get blocker(): WriteTicket | null {
+  /** The value for `blocker`, after a change of its barrier or of what is before one of its links. */
+  findBlocker(): WriteTicket | null {
     for (; this.behind !== null; this.behind = this.behind.nextBehind)
       if (this.behind.earlier !== null) return this.behind.earlier.ticket;
     return this.barrier;
