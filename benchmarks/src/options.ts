@@ -1,7 +1,7 @@
 import { parseArgs, type ParseArgsOptionsConfig } from 'node:util';
 
 export type ReplicationMode = 'vanilla' | 'pipelined' | 'nilext';
-export type Engine = 'sqlite' | 'memory' | 'lmdb';
+export type Engine = 'sqlite' | 'segments' | 'memory' | 'lmdb';
 
 /** A mistake on the command line. */
 export class UsageError extends Error {

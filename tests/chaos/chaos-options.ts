@@ -9,7 +9,7 @@ export type ChaosOptions = {
   /** How many keys are written before the faults, beside the few that clients use. */
   readonly keys: number;
   readonly seed: number;
-  readonly engine: 'sqlite' | 'lmdb' | 'memory';
+  readonly engine: 'sqlite' | 'lmdb' | 'memory' | 'segments';
   readonly replication: 'pipelined' | 'vanilla' | 'nilext';
   readonly reads: 'read-index' | 'lease';
   /** Power losses have a run of their own, whose length is `losses` and not `minutes`. */
@@ -33,7 +33,9 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
     )
     .option('--keys <count>', 'fills the store first, with values of 256 bytes', integerOf, 0)
     .option('--seed <seed>', 'draws faults and calls (default: a random one, which is printed)', integerOf)
-    .addOption(new Option('--engine <engine>').choices(['sqlite', 'lmdb', 'memory']).default('sqlite'))
+    .addOption(
+      new Option('--engine <engine>').choices(['sqlite', 'lmdb', 'memory', 'segments']).default('sqlite'),
+    )
     .addOption(
       new Option('--replication <mode>').choices(['pipelined', 'vanilla', 'nilext']).default('pipelined'),
     )

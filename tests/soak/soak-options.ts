@@ -58,7 +58,9 @@ function soakCommand(): Command {
     .addOption(
       new Option('--members <count>', '(default: 3, or 1 with --weeks)').choices(['1', '3', '5', '7', '9']),
     )
-    .addOption(new Option('--engine <engine>').choices(['sqlite', 'lmdb', 'memory']).default('sqlite'))
+    .addOption(
+      new Option('--engine <engine>').choices(['sqlite', 'lmdb', 'memory', 'segments']).default('sqlite'),
+    )
     .option('--plaintext', 'without TLS, users and roles', false)
     .option('--no-faults', 'leave the members alone, so that every election is needless')
     .option('--light', 'with a twentieth of the calls', false)

@@ -29,7 +29,7 @@ export type SoakPlan = {
   readonly pauseFactor: number;
   readonly sampleEveryMs: number;
   readonly members: number;
-  readonly engine: 'sqlite' | 'lmdb' | 'memory';
+  readonly engine: 'sqlite' | 'lmdb' | 'memory' | 'segments';
   /** Compacts the history in every window, and the log often. Otherwise both follow the defaults. */
   readonly compacts: boolean;
   /** With mutual TLS, users and roles. */

@@ -9,7 +9,7 @@ for (const members of [3, 5]) {
   });
 }
 
-for (const flag of ['--engine=lmdb', '--engine=memory', '--replication=vanilla']) {
+for (const flag of ['--engine=lmdb', '--engine=segments', '--engine=memory', '--replication=vanilla']) {
   test(`all members killed together lose nothing that was acknowledged, ${flag}`, async () => {
     await using cluster = await TestCluster.start({ flags: [flag] });
     await surviveKillsOfAll(cluster);

@@ -9,7 +9,7 @@ const settings = { 'quota-backend-bytes': '1MiB' };
 const fourQuotas = { writes: 400, writers: 50, call: 'put', keys: 10, valueBytes: 10_000 } as const;
 
 /** The full size is in quota.long.test.ts. */
-for (const engine of ['sqlite', 'lmdb', 'memory'] as const) {
+for (const engine of ['sqlite', 'lmdb', 'memory', 'segments'] as const) {
   test(`history does not stop a member on ${engine}, and a lock outlasts its compaction`, async () => {
     await using directory = await TemporaryDirectory.create();
     await using member = await openMember({ dataDir: directory.path, engine, settings });

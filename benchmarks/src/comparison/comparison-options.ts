@@ -32,7 +32,7 @@ export const settingsUsage = `  --only NAMES         measure only these rows or 
   --warm-up SECONDS    rounds of at least this time in all come first, and do not count (default 1)
   --members 1|3|5      members of each cluster; 1 leaves out new-member (default 3)
   --replication MODE   vanilla or pipelined (default pipelined)
-  --engine NAME        sqlite, memory or lmdb (default sqlite)
+  --engine NAME        sqlite, segments, memory or lmdb (default sqlite)
   --profile DIRECTORY  save CPU profiles of Quorate's main threads there, as ROW-MEMBER.cpuprofile; slows them
   --help               print this text
 
@@ -138,7 +138,7 @@ function parseLoads(values: Flags, only: readonly string[]): Omit<Settings, 'onl
     singleRounds: 1,
     members: Number(choice('members', values.members ?? '3', ['1', '3', '5'])),
     replication: choice('replication', values.replication ?? 'pipelined', ['vanilla', 'pipelined']),
-    engine: choice('engine', values.engine ?? 'sqlite', ['sqlite', 'memory', 'lmdb']),
+    engine: choice('engine', values.engine ?? 'sqlite', ['sqlite', 'segments', 'memory', 'lmdb']),
     ...(values.profile !== undefined && { profile: resolve(values.profile) }),
   };
 }

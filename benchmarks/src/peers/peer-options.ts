@@ -32,7 +32,7 @@ builds NATS, and npm installs the clients at the first run. The row durability n
   --rounds N           rounds that count (default 3)
   --warm-up SECONDS    rounds of at least this time in all come first, and do not count (default 4)
   --replication MODE   Quorate's: vanilla or pipelined (default pipelined)
-  --engine NAME        Quorate's: sqlite, memory or lmdb (default sqlite)
+  --engine NAME        Quorate's: sqlite, segments, memory or lmdb (default sqlite)
   --profile DIRECTORY  save CPU profiles of Quorate there, as ROW-MEMBER.cpuprofile and ROW-client.cpuprofile; slows it
   --json               print one JSON document instead of a Markdown table
   --help               print this text

@@ -38,3 +38,6 @@ export { hasStaleReport, lineageOf, logClockOf, standingStaleReports } from './c
 export { extendLineage } from './cluster/term-table.ts';
 export { termStartIn } from './commands/command.ts';
 export { type Timestamp, timestampIn, timestampsVersion, withTimestamp } from './commands/timestamp.ts';
+export { EngineCopy } from './engine/engine-copy.ts';
+export { fileSystemError, syncDirectory } from './engine/engine-directory.ts';
+export { hasAppliedEntries } from './store-state.ts';

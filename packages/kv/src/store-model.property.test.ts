@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { LmdbEngine } from './engine/lmdb-engine.ts';
 import { MemoryIndexFile } from './engine/index-file.ts';
 import { MemoryEngine } from './engine/memory-engine.ts';
+import { SegmentEngine } from './engine/segments/segment-engine.ts';
 import { SqliteEngine } from './engine/sqlite-engine.ts';
 import { withDirectory } from './testing/engine-contract.ts';
 import {
@@ -45,6 +46,7 @@ test('permissions behave like those of the model', async () => {
 
 for (const [name, open] of [
   ['sqlite', (directory: string) => SqliteEngine.open({ directory })],
+  ['segments', (directory: string) => SegmentEngine.open({ directory })],
   ['lmdb', (directory: string) => LmdbEngine.open({ directory })],
 ] as const) {
   test(`a store on the ${name} engine behaves like the model, and has the same digest as one in memory`, async () => {

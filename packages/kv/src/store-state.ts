@@ -1,5 +1,5 @@
 import { clusterVersionMax } from './commands/cluster-version.ts';
-import type { Fact } from './engine/engine.ts';
+import type { Engine, Fact } from './engine/engine.ts';
 import { EngineError } from './engine/engine-error.ts';
 
 /** The counters of a store, which are committed with every batch. */
@@ -107,4 +107,14 @@ export function decodeState(facts: readonly Fact[]): StoreState {
     removedRevision: counter(36),
     nextPosition: counter(44),
   };
+}
+
+/** Whether an engine has more than the state of a new store. Throws an EngineError. */
+export function hasAppliedEntries(engine: Engine): boolean {
+  const view = engine.openView();
+  try {
+    return decodeState(view.facts()).appliedIndex > 0;
+  } finally {
+    view.close();
+  }
 }

@@ -340,7 +340,8 @@ const logFiles = /^(\d{16}\.wal|spare\.tmp)$/;
 const ownFiles = {
   log: logFiles,
   snapshot: /^\d{16}-\d{16}(\.snapshot|\.tmp|\.damaged(-\d{1,6})?|-\w+\.incoming)$/,
-  state: /^(store\.sqlite(-wal|-shm|-journal)?|(data|lock)\.mdb|index(\.new)?)$/,
+  state:
+    /^(store\.sqlite(-wal|-shm|-journal)?|(data|lock)\.mdb|\d{10}\.segment|segments\.manifest(\.new)?|discard-(sqlite|lmdb|segments)|index(\.new)?)$/,
   durability: logFiles,
 };
 

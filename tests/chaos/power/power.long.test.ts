@@ -29,10 +29,11 @@ test('a disk keeps what was flushed, and loses the rest or a part of it', { skip
 
 const clusters = [
   ['sqlite', 'nilext'],
+  ['segments', 'pipelined'],
   ['lmdb', 'pipelined'],
   ['memory', 'vanilla'],
 ];
-for (const [engine, replication] of isShort ? clusters.slice(0, 1) : clusters) {
+for (const [engine, replication] of isShort ? clusters.slice(0, 2) : clusters) {
   test(`acknowledged writes survive power losses: ${engine}, ${replication}`, { skip }, async (context) => {
     const flags = [`--engine=${engine}`, `--replication=${replication}`, `--losses=${isShort ? 3 : 8}`];
     const options = parseChaosOptions(['--faults=power-loss', '--seed=1', ...flags]);

@@ -28,7 +28,7 @@ async function write(cluster: TestCluster, from: number, count: number): Promise
 }
 
 /** Kills a follower, writes until the log no longer has its next entry, and checks that it recovers by a snapshot. */
-export async function comeBackBySnapshot(engine: 'sqlite' | 'lmdb' | 'memory'): Promise<void> {
+export async function comeBackBySnapshot(engine: 'sqlite' | 'lmdb' | 'memory' | 'segments'): Promise<void> {
   await using cluster = await TestCluster.start({ flags: compactingSoon(engine) });
   const [follower] = await cluster.followers();
   assert(follower !== undefined);

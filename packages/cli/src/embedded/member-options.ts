@@ -31,7 +31,7 @@ export type OpenMemberOptions = {
   /** The URLs at which other clients can connect, such as `http://127.0.0.1:2379`. Default: none. */
   readonly listenClientUrls?: readonly string[];
   /** Default `sqlite`. `lmdb` needs the package lmdb. */
-  readonly engine?: 'sqlite' | 'lmdb' | 'memory';
+  readonly engine?: 'sqlite' | 'lmdb' | 'memory' | 'segments';
   /**
    * With `nilext`, `client.set` and `client.remove` can take one round trip, if every voter has `listenClientUrls`. Default
    * `pipelined`.

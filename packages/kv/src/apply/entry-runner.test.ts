@@ -13,6 +13,7 @@ import type { StoreEntry } from '../commands/store-entry.ts';
 import type { Engine } from '../engine/engine.ts';
 import { LmdbEngine } from '../engine/lmdb-engine.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
+import { SegmentEngine } from '../engine/segments/segment-engine.ts';
 import { SqliteEngine } from '../engine/sqlite-engine.ts';
 import { readAtOnce } from '../sliced-read.ts';
 import { Store } from '../store.ts';
@@ -145,7 +146,7 @@ test('a store that crashes within an entry claims the newest format until it is 
   assert.equal(formatOf(engine), 1);
 });
 
-for (const kind of [SqliteEngine, LmdbEngine]) {
+for (const kind of [SqliteEngine, LmdbEngine, SegmentEngine]) {
   test(`a store that is closed within an entry leaves none of it, so earlier releases open it: ${kind.name}`, async () => {
     await withDirectory(async (directory) => {
       const open = (): Engine => kind.open({ directory: path.join(directory, 'engine') });

@@ -5,7 +5,7 @@ import { codeOf } from '@quorate/protocol/internal/realms';
 import { diskFull, EngineError } from './engine-error.ts';
 
 /** Windows refuses to flush a directory. NTFS has names in its journal, which the flush of a file writes. */
-const canSyncDirectories = process.platform !== 'win32';
+export const canSyncDirectories = process.platform !== 'win32';
 
 /** Makes the names in a directory durable. Throws an EngineError. */
 export function syncDirectory(directory: string): void {

@@ -191,11 +191,11 @@ export const options = {
   }),
   engine: option({
     name: 'engine',
-    type: choice(['sqlite', 'lmdb', 'memory']),
+    type: choice(['sqlite', 'lmdb', 'memory', 'segments']),
     default: 'sqlite',
-    summary: 'Stores the data in `sqlite`, `lmdb` or `memory`.',
+    summary: 'Stores the data in `sqlite`, `segments`, `lmdb` or `memory`.',
     reason:
-      'No engine loses acknowledged writes, because the log restores them. `sqlite` needs no installation. `lmdb` needs a native package, and its commits wait for the disk. `memory` loads its last snapshot and the log at each start.',
+      'No engine loses acknowledged writes, because the log restores them. `sqlite` needs no installation. `segments` only appends, which takes less CPU time, but is new. `lmdb` needs a native package, and its commits wait for the disk. `memory` loads its last snapshot and the log at each start.',
   }),
   replication: option({
     name: 'replication',

@@ -20,6 +20,7 @@ import { logSizes } from '../configuration/log-sizes.ts';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { retentionOf } from '../configuration/retention.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
+import { changeEngine } from './change-engine.ts';
 import { openEngine } from './engine.ts';
 import { foundOrJoin, type FoundOrJoinOptions, type JoiningHooks } from './joining/found-or-join.ts';
 import { memberIdentity } from './joining/member-identity.ts';
@@ -178,6 +179,7 @@ async function openStore(
   engineLogBytes: number,
   { clock, logger, metrics, budget: { bytes, counts } }: MemberHost,
 ): Promise<Store> {
+  await changeEngine(name, directory, logger);
   const opened = await openEngine(name, directory, { logBytes: engineLogBytes });
   opened.onWarning?.((warning) => {
     const isLasting = 'isLasting' in warning && warning.isLasting === true;

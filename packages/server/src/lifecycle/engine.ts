@@ -19,6 +19,13 @@ export async function openEngine(
       const { SqliteEngine } = await import('@quorate/kv/sqlite');
       return SqliteEngine.open({ directory, ...sqliteOptions });
     }
+    case 'segments': {
+      const { SegmentEngine } = await import('@quorate/kv/internal/segments');
+      const opened = SegmentEngine.open({ directory });
+      // With a manifest from the start, a missing one is damage. After a failure, `close` rejects with it.
+      await opened.sync().catch(async () => opened.close());
+      return opened;
+    }
     case 'lmdb': {
       const { LmdbEngine } = await importLmdb();
       return LmdbEngine.open({ directory });

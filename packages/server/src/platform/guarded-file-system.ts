@@ -15,7 +15,7 @@ const checkIntervalMs = 1_000;
 const failedRenewalsMax = 3;
 const segmentPath = /\/(log|durability)\/\d{16}\.wal$/;
 /** A member has one of these. */
-const engineFiles = ['state/store.sqlite', 'state/data.mdb'];
+const engineFiles = ['state/store.sqlite', 'state/data.mdb', 'state/segments.manifest'];
 /** What must stay in the directory once it was seen there. These are replaced by renames, so only their names count. */
 const lastingNames = ['identity.json', 'snapshot', 'state', ...engineFiles];
 

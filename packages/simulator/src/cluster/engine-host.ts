@@ -9,10 +9,12 @@ import {
   type PositionedRecord,
   type StoredRecord,
 } from '@quorate/kv';
+import { SegmentEngine } from '@quorate/kv/internal/segments';
 import { DyingThread } from '@quorate/kv/testing';
 import type { RandomStream } from '@quorate/raft/testing';
-import type { FileSystem } from '@quorate/storage';
+import type { MemoryFileSystem } from '@quorate/storage/testing';
 import type { Life } from '../host/life.ts';
+import { simulatedEngineFiles } from './simulated-engine-files.ts';
 
 /** The one file in an engine's directory that represents all its files. */
 const engineFile = 'engine';
@@ -31,6 +33,8 @@ export type EngineMedium = {
    * simulation cannot wait for real I/O. Other engines stay open, and the next process continues with their data.
    */
   readonly reopens: boolean;
+  /** True for the engine `segments`. Each process opens it on the simulated disk, which decides what a power loss keeps. */
+  readonly isOnDisk?: boolean;
 };
 
 /**
@@ -75,7 +79,7 @@ export class EngineHost {
    * Opens the engine in this directory for a process of the host. If the file that represents the engine's files is
    * missing, the engine starts empty. Rejects with an EngineError if the file cannot be written.
    */
-  async openIn(fileSystem: FileSystem, directory: string, life: Life): Promise<Engine> {
+  async openIn(fileSystem: MemoryFileSystem, directory: string, life: Life): Promise<Engine> {
     try {
       if (!(await fileSystem.list(directory)).includes(engineFile)) {
         const file = await fileSystem.open(`${directory}/${engineFile}`, 'create');
@@ -86,7 +90,16 @@ export class EngineHost {
     } catch (error) {
       throw new EngineError('failed', `the simulated engine cannot be opened: ${String(error)}`);
     }
-    return this.open(life);
+    if (!this.isOnDisk) return this.open(life);
+    const files = simulatedEngineFiles(fileSystem, directory);
+    const engine = SegmentEngine.openOn(files, null, this.#random.pick([512, 4096, 65_536]));
+    await engine.sync();
+    this.#indexFile.close();
+    return new HostedEngine(this, engine, life, new HostedIndexFile(this.#indexFile, life));
+  }
+
+  get isOnDisk(): boolean {
+    return this.#medium.isOnDisk === true;
   }
 
   /** Opens the engine for a process of the host. */
@@ -162,7 +175,7 @@ export class EngineHost {
       this.failingCommits -= 1;
       throw new EngineError('failed', 'the simulated disk failed under the engine');
     }
-    if (this.#medium.isPersistent) {
+    if (this.#medium.isPersistent && !this.isOnDisk) {
       this.#commits.push(batch);
     }
   }
@@ -196,6 +209,11 @@ export function volatileMedium(): EngineMedium {
 /** An engine in memory that keeps its commits like a real engine. */
 export function durableMemoryMedium(): EngineMedium {
   return { open: () => new MemoryEngine(), isPersistent: true, reopens: false };
+}
+
+/** The engine `segments`. */
+export function diskMedium(): EngineMedium {
+  return { ...durableMemoryMedium(), isOnDisk: true };
 }
 
 /** The engine as one process uses it. After the end of the process its calls have no effect. */
@@ -236,7 +254,7 @@ class HostedEngine implements Engine {
   readAhead(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null {
     const sum = positions.reduce((total, position) => total + position, 0);
     const delayUs = readAheadDelaysUs[sum % readAheadDelaysUs.length] ?? null;
-    if (delayUs === null) return null;
+    if (delayUs === null || this.#host.isOnDisk) return null;
     const read = (): PositionedRecord[] => {
       let bytes = 0;
       return positions.flatMap((position) => {
@@ -252,6 +270,7 @@ class HostedEngine implements Engine {
   /** The thread for a snapshot dies after a few chunks. The entry decides when, so that no random number is used. */
   openView(): EngineView {
     const view = this.#inner.openView();
+    if (this.#host.isOnDisk) return view;
     view.encodeInThread = ({ appliedIndex }) => new DyingThread(view, appliedIndex % threadChunksBound);
     return view;
   }
@@ -259,7 +278,11 @@ class HostedEngine implements Engine {
   /** Does not wait for a real disk, which would take all of the simulated time. */
   async sync(): Promise<void> {
     if (this.#life.alive) this.#host.recordSync();
-    await Promise.resolve();
+    await (this.#host.isOnDisk ? this.#inner.sync() : Promise.resolve());
+  }
+
+  async defragment(pause: () => Promise<void>): Promise<void> {
+    if (this.#host.isOnDisk) await this.#inner.defragment?.(pause);
   }
 
   size(): { readonly totalBytes: number; readonly inUseBytes: number } {
@@ -270,9 +293,9 @@ class HostedEngine implements Engine {
     return this.#life.alive && this.#inner.shrink();
   }
 
-  /** Does nothing, because the host closes the engine when the process has ended. */
+  /** The host closes the other engines when the process has ended. */
   async close(): Promise<void> {
-    await Promise.resolve();
+    await (this.#host.isOnDisk ? this.#inner.close() : Promise.resolve());
   }
 }
 

@@ -26,7 +26,8 @@ import {
   type VersionPolicy,
 } from '@quorate/replica';
 import { defaultVersionPolicy, type Description, historyTalkOf } from '@quorate/replica/internal';
-import type { FileSystem, Identity } from '@quorate/storage';
+import type { Identity } from '@quorate/storage';
+import type { MemoryFileSystem } from '@quorate/storage/testing';
 import type { SimulatedDisk } from '../disk/simulated-disk.ts';
 import { Life } from '../host/life.ts';
 import { type ClockSkew, SimulatedClock } from '../host/simulated-clock.ts';
@@ -330,7 +331,7 @@ export class SimulatedMember {
     return openMember(this.#optionsOf(process, fileSystem));
   }
 
-  #optionsOf(process: Process, fileSystem: FileSystem): MemberOptions {
+  #optionsOf(process: Process, fileSystem: MemoryFileSystem): MemberOptions {
     const { plan, random, trace, origin, owner } = this.#parts;
     const { id, name } = this.identity;
     const own = plan.memberLimits?.[this.identity.host];
@@ -348,6 +349,8 @@ export class SimulatedMember {
           watch: watchOptionsOf(plan),
           checkpoint: checkpointOptions,
           deletionSliceKeys,
+          // So that a power loss finds commits to tear.
+          ...(this.engines.isOnDisk && { commitMaxEntries: 4 }),
           transactionMaxOperations: own?.transactionMaxOperations ?? 128,
         });
       },

@@ -42,7 +42,9 @@ export function parseSimulateOptions(argv: readonly string[]): SimulateOptions {
     .addOption(new Option('--members <count>', 'instead of a drawn number').choices(['1', '3', '5']))
     .addOption(new Option('--mode <mode>', 'of replication').choices(['vanilla', 'pipelined', 'nilext']))
     .addOption(new Option('--reads <mode>', 'of linearizable reads').choices(['read-index', 'lease']))
-    .addOption(new Option('--engine <engine>').choices(['memory', 'durable-memory', 'sqlite', 'lmdb']))
+    .addOption(
+      new Option('--engine <engine>').choices(['memory', 'durable-memory', 'sqlite', 'lmdb', 'segments']),
+    )
     .addOption(new Option('--workload <name>').choices(workloadNames))
     .addOption(
       new Option(

@@ -46,6 +46,7 @@ export function drawFeatures(seed: number): DrawnFeatures {
     counters: random.chance(density / 2) || memberLimits,
     backup: random.chance(density),
     ballast: random.chance(density),
+    ...(seededRandom(seed, 'plan.segments').chance(density) && { engine: 'segments' as const }),
     ...(random.chance(density / 2) ? { engine: random.pick(['sqlite', 'lmdb'] as const) } : {}),
     slips: random.chance(slipsChance),
     http: random.chance(httpChance),
@@ -86,7 +87,7 @@ export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: 
 
 function withBallast(random: RandomStream, plan: RunPlan): RunPlan {
   const { engine, workload } = plan;
-  const pagesBytes = engine === 'sqlite' || engine === 'lmdb' ? 300_000 : 0;
+  const pagesBytes = engine === 'sqlite' || engine === 'lmdb' || engine === 'segments' ? 300_000 : 0;
   const quotaBytes = plan.quotaBytes ?? (workload.keys + 3) * workload.valueBytes * 2 + 20_000 + pagesBytes;
   const valueBytes = Math.min(Math.ceil(quotaBytes / 12), lowLimits.requestMaxBytes / 2);
   const ballast = {

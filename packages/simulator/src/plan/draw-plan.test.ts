@@ -23,7 +23,18 @@ test('the fixed seeds draw everything between them', () => {
     .map(({ name }) => name)
     .filter((name) => !['balancer', 'slips', 'http', 'services', 'bulk'].includes(name));
   const alone = [
-    ['vanilla', 'pipelined', 'nilext', 'read-index', 'lease', 'memory', 'durable-memory', 'sqlite', 'lmdb'],
+    [
+      'vanilla',
+      'pipelined',
+      'nilext',
+      'read-index',
+      'lease',
+      'memory',
+      'durable-memory',
+      'sqlite',
+      'lmdb',
+      'segments',
+    ],
     ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 2', 'version 3'],
     [...scheduledFaultKinds, ...illnessKinds, 'mode', 'raise'],
     ['hidden members', 'followed members', 'overload', 'wandering links', 'bulk'],

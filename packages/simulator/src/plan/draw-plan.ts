@@ -373,14 +373,15 @@ function drawRetention(random: RandomStream): RunPlan['retention'] {
   ]);
 }
 
-/** A quota that the live data fits into. The real engines get none, because their empty pages would fill it. */
+/** A quota that the live data fits into. The real engines get none, because their empty pages or their metadata would fill it. */
 function drawQuota(
   random: RandomStream,
   { keys, valueBytes }: WorkloadPlan,
   engine: EngineKind,
   { workers }: JobPlan,
 ): number | undefined {
-  if (engine === 'sqlite' || engine === 'lmdb' || random.chance(0.5)) return undefined;
+  if (engine === 'sqlite' || engine === 'lmdb' || engine === 'segments' || random.chance(0.5))
+    return undefined;
   // A transaction puts up to three values. The rest is for the keys of leases, locks, users and jobs.
   return (keys + 3) * (valueBytes + 50) * random.pick([2, 4]) + (workers > 0 ? 7000 : 3000);
 }

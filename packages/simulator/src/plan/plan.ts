@@ -13,8 +13,9 @@ import type { Fault, Release } from './fault.ts';
  * - `durable-memory`: also in memory, but commits remain when the process ends, as with the real engines. A power loss
  *   removes the latest commits.
  * - `sqlite`, `lmdb`: the real engines, with files in a temporary directory.
+ * - `segments`: the real engine, with files on the simulated disk.
  */
-export type EngineKind = 'memory' | 'durable-memory' | 'sqlite' | 'lmdb';
+export type EngineKind = 'memory' | 'durable-memory' | 'sqlite' | 'lmdb' | 'segments';
 
 export type WorkloadPlan = {
   readonly name: string;

@@ -5,6 +5,7 @@ import { LmdbEngine } from '@quorate/kv/lmdb';
 import { SqliteEngine } from '@quorate/kv/sqlite';
 import { seededRandom } from '@quorate/raft/testing';
 import {
+  diskMedium,
   durableMemoryMedium,
   EngineHost,
   type EngineMedium,
@@ -57,6 +58,8 @@ function mediumOf(kind: EngineKind, host: number, directory: string | null): Eng
       return volatileMedium();
     case 'durable-memory':
       return durableMemoryMedium();
+    case 'segments':
+      return diskMedium();
     case 'sqlite': {
       const open = (generation: number): SqliteEngine => SqliteEngine.open({ directory: pathOf(generation) });
       return { open, isPersistent: true, reopens: true };

@@ -117,6 +117,61 @@ export class MemoryFileSystem implements FileSystem {
   ): Promise<Result> {
     const operation = this.#disk.nextOperation(kind, path);
     await (this.#latency ?? this.#disk.latency)?.(operation);
+    return this.#take(operation, effect, partialEffect);
+  }
+
+  /** Like `list`, without latency. */
+  listNow(path: string): readonly string[] {
+    return this.#directory(path).names;
+  }
+
+  /** Opens a file whose reads and writes take no time, as in the page cache. They have the faults of the others. */
+  openNow(path: string, mode: OpenMode) {
+    const disk = this.#disk;
+    const now = <Result>(
+      kind: DiskOperation['kind'],
+      effect: (fault: DiskFault | null) => Result,
+      partly = (): unknown => null,
+    ): Result => this.#take(disk.nextOperation(kind, path), effect, partly);
+    const inode = now(mode === 'create' ? 'create' : 'open', () => {
+      const found = disk.find(path);
+      if (mode === 'create' && found === null) return this.#create(path);
+      if (mode !== 'create' && found instanceof MemoryInode) return found;
+      throw diskError(found === null ? 'ENOENT' : 'EEXIST', path);
+    });
+    const file = this.#file(inode, path, mode !== 'read');
+    return {
+      size: (): number => inode.size,
+      read: (target: Uint8Array, position: number): number =>
+        now('read', (fault) => {
+          const count = inode.read(target, position);
+          if (fault?.kind === 'misread') fault.misread(inode, target.subarray(0, count), position);
+          return count;
+        }),
+      write: (source: Uint8Array, position: number): void =>
+        now(
+          'write',
+          () => {
+            if (!disk.write({ inode, source, position })) throw diskError('ENOSPC', path);
+          },
+          () =>
+            disk.write({
+              inode,
+              position,
+              source: source.subarray(0, disk.random.integer(source.length + 1)),
+            }),
+        ),
+      sync: async (): Promise<void> => file.sync(),
+      close: (): void => void file.close(),
+    };
+  }
+
+  #take<Result>(
+    operation: DiskOperation,
+    effect: (fault: DiskFault | null) => Result,
+    partialEffect: () => unknown,
+  ): Result {
+    const { path } = operation;
     if (!this.#isAlive) throw diskError('EIO', path);
     const fault = this.#disk.fault?.(operation) ?? null;
     switch (fault?.kind) {

@@ -9,7 +9,12 @@ import { findLog } from '@quorate/storage/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { CliError, messageOf } from '../cli-error.ts';
 import type { LogCopy } from './position.ts';
-import { lineageInSnapshot, lineageInSqlite, type StoredLineage } from './stored-lineage.ts';
+import {
+  lineageInSegments,
+  lineageInSnapshot,
+  lineageInSqlite,
+  type StoredLineage,
+} from './stored-lineage.ts';
 
 type LogImage = Awaited<ReturnType<typeof findLog>>['image'];
 
@@ -98,8 +103,10 @@ async function readStored(
   if (snapshot !== null && snapshot.header.description.index >= removedIndex)
     return lineageInSnapshot(snapshot.content());
   const file = join(path, 'state', 'store.sqlite');
-  if (!existsSync(file)) throw new Error('it has no snapshot, and no database of the engine sqlite');
-  const stored = await lineageInSqlite(file);
+  const hasSegments = existsSync(join(path, 'state', 'segments.manifest'));
+  if (!hasSegments && !existsSync(file))
+    throw new Error('it has no snapshot, and no database of the engine sqlite');
+  const stored = await (hasSegments ? lineageInSegments(join(path, 'state')) : lineageInSqlite(file));
   if (stored.appliedIndex < removedIndex) throw new Error('its state machine is older than its log');
   return stored;
 }

@@ -39,6 +39,12 @@ export async function lineageInSqlite(file: string): Promise<StoredLineage> {
   }
 }
 
+/** Reads the files of the engine `segments`. Rejects with an EngineError. */
+export async function lineageInSegments(directory: string): Promise<StoredLineage> {
+  const { SegmentEngine } = await import('@quorate/kv/internal/segments');
+  return lineageIn(SegmentEngine.metadataIn(directory));
+}
+
 function lineageIn(facts: readonly Fact[]): StoredLineage {
   const terms = facts.find(({ name }) => name === 'terms')?.content ?? new Uint8Array(0);
   return { appliedIndex: decodeState(facts).appliedIndex, lineage: Lineage.decode(terms) };

@@ -1,0 +1,78 @@
+import { closeSync, fdatasync, fstatSync, openSync, readdirSync, readSync, writeSync } from 'node:fs';
+import { open, rename, unlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { canSyncDirectories } from '../engine-directory.ts';
+import type { EngineFile, EngineFiles } from './engine-files.ts';
+
+const openFlags = { read: 'r', write: 'r+', create: 'wx+' } as const;
+
+/** A directory on the real disk. */
+export class DiskFiles implements EngineFiles {
+  readonly directory: string;
+
+  constructor(directory: string) {
+    this.directory = directory;
+  }
+
+  list(): readonly string[] {
+    return readdirSync(this.directory);
+  }
+
+  open(name: string, mode: keyof typeof openFlags): EngineFile {
+    return new DiskFile(openSync(join(this.directory, name), openFlags[mode], 0o600));
+  }
+
+  async rename(from: string, to: string): Promise<void> {
+    await rename(join(this.directory, from), join(this.directory, to));
+  }
+
+  async remove(name: string): Promise<void> {
+    await unlink(join(this.directory, name));
+  }
+
+  async syncDirectory(): Promise<void> {
+    if (!canSyncDirectories) return;
+    const handle = await open(this.directory, 'r');
+    try {
+      await handle.sync();
+    } finally {
+      await handle.close();
+    }
+  }
+}
+
+class DiskFile implements EngineFile {
+  readonly #descriptor: number;
+
+  constructor(descriptor: number) {
+    this.#descriptor = descriptor;
+  }
+
+  size(): number {
+    return fstatSync(this.#descriptor).size;
+  }
+
+  read(target: Uint8Array, offset: number): number {
+    let done = 0;
+    while (done < target.length) {
+      const count = readSync(this.#descriptor, target, done, target.length - done, offset + done);
+      if (count === 0) break;
+      done += count;
+    }
+    return done;
+  }
+
+  write(source: Uint8Array, offset: number): void {
+    for (let done = 0; done < source.length; )
+      done += writeSync(this.#descriptor, source, done, source.length - done, offset + done);
+  }
+
+  async sync(): Promise<void> {
+    await promisify(fdatasync)(this.#descriptor);
+  }
+
+  close(): void {
+    closeSync(this.#descriptor);
+  }
+}

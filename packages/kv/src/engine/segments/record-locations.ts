@@ -1,0 +1,142 @@
+/** Where an item is in the log. */
+export type Location = { readonly segmentId: number; readonly offset: number; readonly length: number };
+
+const chunkPositions = 4096;
+/** A row has the position within its chunk, and the three numbers of its location. The length of a removed one is 0. */
+const rowWords = 4;
+
+/** The rows of one range of positions, in their order. Only its `owner` may change it. */
+type Chunk = {
+  readonly number: number;
+  readonly owner: object;
+  rows: Uint32Array;
+  count: number;
+  live: number;
+};
+
+/** The locations of all records. Its memory follows their number, however far apart their positions are. */
+export class RecordLocations {
+  /** Ascending, and none is empty. */
+  #chunks: Chunk[] = [];
+  #owner: object = {};
+
+  /** A copy that shares each chunk until that changes. */
+  copy(): RecordLocations {
+    const copy = new RecordLocations();
+    copy.#chunks = this.#chunks.slice();
+    this.#owner = {};
+    return copy;
+  }
+
+  get(position: number): Location | null {
+    const number = Math.floor(position / chunkPositions);
+    const chunk = this.#chunks[this.#indexOf(number)];
+    if (chunk?.number !== number) return null;
+    const slot = position % chunkPositions;
+    const row = rowOf(chunk, slot);
+    return row < chunk.count && chunk.rows[row * rowWords] === slot ? locationAt(chunk, row) : null;
+  }
+
+  /** The records at or after a position, in order. Nothing may change meanwhile. */
+  *from(position: number): Generator<readonly [number, Location]> {
+    for (
+      let index = this.#indexOf(Math.floor(position / chunkPositions));
+      index < this.#chunks.length;
+      index++
+    ) {
+      const chunk = this.#chunks[index] as Chunk;
+      const first = chunk.number * chunkPositions;
+      for (let row = rowOf(chunk, position - first); row < chunk.count; row++) {
+        const location = locationAt(chunk, row);
+        if (location !== null) yield [first + (chunk.rows[row * rowWords] as number), location];
+      }
+    }
+  }
+
+  /** The length 0 removes the record. Returns its earlier location. */
+  set(position: number, segmentId: number, offset: number, length: number): Location | null {
+    const earlier = this.get(position);
+    if (earlier === null && length === 0) return null;
+    const number = Math.floor(position / chunkPositions);
+    const index = this.#indexOf(number);
+    const chunk = this.#chunkToChange(index, number);
+    const slot = position % chunkPositions;
+    const row = rowOf(chunk, slot);
+    const at = row * rowWords;
+    if (row === chunk.count || chunk.rows[at] !== slot) insertRow(chunk, row);
+    const { rows } = chunk;
+    rows[at] = slot;
+    rows[at + 1] = segmentId;
+    rows[at + 2] = offset;
+    rows[at + 3] = length;
+    chunk.live += (length > 0 ? 1 : 0) - (earlier === null ? 0 : 1);
+    if (chunk.live === 0) this.#chunks.splice(index, 1);
+    else if (2 * chunk.live < chunk.count) dropRemoved(chunk);
+    return earlier;
+  }
+
+  #chunkToChange(index: number, number: number): Chunk {
+    const found = this.#chunks[index];
+    const owner = this.#owner;
+    if (found?.number !== number)
+      this.#chunks.splice(index, 0, { number, owner, rows: new Uint32Array(rowWords), count: 0, live: 0 });
+    else if (found.owner !== owner) this.#chunks[index] = { ...found, owner, rows: found.rows.slice() };
+    return this.#chunks[index] as Chunk;
+  }
+
+  /** The index of the first chunk with this number or a higher one. Most calls are for the last. */
+  #indexOf(number: number): number {
+    const chunks = this.#chunks;
+    let low = 0;
+    let high = chunks.length;
+    if (chunks.at(-1)?.number === number) return high - 1;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((chunks[middle] as Chunk).number < number) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+/** The first row with this slot or a higher one. The gaps of the chunk bound the search, so one without gaps needs none. */
+function rowOf({ rows, count }: Chunk, slot: number): number {
+  const lastSlot = count === 0 ? -1 : (rows[(count - 1) * rowWords] as number);
+  if (slot > lastSlot) return count;
+  let low = Math.max(0, count - 1 - (lastSlot - slot));
+  let high = Math.min(count, slot);
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((rows[middle * rowWords] as number) < slot) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function locationAt({ rows }: Chunk, row: number): Location | null {
+  const at = row * rowWords;
+  const length = rows[at + 3] as number;
+  return length === 0 ? null : { segmentId: rows[at + 1] as number, offset: rows[at + 2] as number, length };
+}
+
+function insertRow(chunk: Chunk, row: number): void {
+  const { rows, count } = chunk;
+  if (count * rowWords === rows.length) {
+    chunk.rows = new Uint32Array(2 * rows.length);
+    chunk.rows.set(rows);
+  }
+  if (row < count) chunk.rows.copyWithin((row + 1) * rowWords, row * rowWords, count * rowWords);
+  chunk.count += 1;
+}
+
+function dropRemoved(chunk: Chunk): void {
+  const { rows, count, live } = chunk;
+  let end = 0;
+  for (let at = 0; at < count * rowWords; at += rowWords) {
+    if (rows[at + 3] === 0) continue;
+    rows.copyWithin(end, at, at + rowWords);
+    end += rowWords;
+  }
+  chunk.rows = rows.slice(0, end);
+  chunk.count = live;
+}

@@ -1,0 +1,169 @@
+import { DiskIndexFile } from '../disk-index-file.ts';
+import type { Engine, EngineBatch, EngineView, Fact, PositionedRecord, StoredRecord } from '../engine.ts';
+import { ensureDirectory } from '../engine-directory.ts';
+import { EngineError } from '../engine-error.ts';
+import type { IndexFile } from '../index-file.ts';
+import { DiskFiles } from './disk-files.ts';
+import type { EngineFiles } from './engine-files.ts';
+import { ItemIndex } from './item-index.ts';
+import { readMetadata, readRecords, segmentOf } from './read-items.ts';
+import { SegmentCleaner } from './segment-cleaner.ts';
+import { SegmentLog } from './segment-log.ts';
+
+const defaultSegmentMinBytes = 4 * 1024 * 1024;
+/** Segments grow with the data, so that few files are open. Offsets have 32 bits. */
+const segmentShare = 1 / 16;
+const segmentMaxBytes = 1024 * 1024 * 1024;
+/** Cleaning begins when the log has so many times the live data, and moves so many bytes for each new one. So it stays below twice. */
+const cleanFromRatio = 1.5;
+const movedPerNewByte = 4;
+/** So many smallest segments may be unflushed, which bounds what a start must verify. */
+const unsyncedSegmentsMax = 4;
+
+/** An engine that appends each commit to a file, and finds records by a table in memory. FORMAT.md describes the files. */
+export class SegmentEngine implements Engine {
+  readonly isPersistent = true;
+  readonly upkeep = 'done';
+  readonly indexFile: IndexFile | null;
+  readonly #index = new ItemIndex();
+  readonly #log: SegmentLog;
+  readonly #cleaner: SegmentCleaner;
+  readonly #segmentMinBytes: number;
+  /** The size of the last commit, if no cleaning has followed it. */
+  #newBytes = 0;
+  #closing: Promise<void> | null = null;
+
+  /** Creates the directory if necessary. The caller keeps other processes out of it. Throws an EngineError. */
+  static open({ directory }: { readonly directory: string }): SegmentEngine {
+    ensureDirectory(directory);
+    return SegmentEngine.openOn(new DiskFiles(directory), new DiskIndexFile(directory));
+  }
+
+  /** Like `open`, on any disk. */
+  static openOn(
+    files: EngineFiles,
+    indexFile: IndexFile | null,
+    segmentMinBytes = defaultSegmentMinBytes,
+  ): SegmentEngine {
+    const engine = new SegmentEngine(files, indexFile, segmentMinBytes);
+    engine.#log.recover('write');
+    return engine;
+  }
+
+  /** The metadata in a directory, which it does not change. Throws an EngineError. */
+  static metadataIn(directory: string): readonly Fact[] {
+    const index = new ItemIndex();
+    const log = new SegmentLog(new DiskFiles(directory), index);
+    log.recover('read');
+    try {
+      return readMetadata(log.segments, index.metadata);
+    } finally {
+      log.closeFiles();
+    }
+  }
+
+  private constructor(files: EngineFiles, indexFile: IndexFile | null, segmentMinBytes: number) {
+    this.indexFile = indexFile;
+    this.#log = new SegmentLog(files, this.#index);
+    this.#cleaner = new SegmentCleaner(this.#log, this.#index);
+    this.#segmentMinBytes = segmentMinBytes;
+  }
+
+  commit(batch: EngineBatch): void {
+    this.#prepareAppend();
+    const { length } = this.#log;
+    this.#log.append(batch);
+    this.#newBytes = this.#log.length - length;
+    // The installation of a snapshot empties the engine, and does not call `shrink`.
+    if (this.#isWasteful && !this.#index.hasItemsIn(this.#oldestId)) this.#cleaner.step(0);
+  }
+
+  read(position: number): StoredRecord | null {
+    const location = this.#index.records.get(position);
+    return (
+      location && segmentOf(this.#log.segments, location).itemAt(position, location.offset, location.length)
+    );
+  }
+
+  readFrom(position: number, maxRecords: number): readonly PositionedRecord[] {
+    return [...readRecords(this.#log.segments, this.#index.records.from(position).take(maxRecords))];
+  }
+
+  openView(): EngineView {
+    const segments = new Map(this.#log.segments);
+    const metadata = new Map(this.#index.metadata);
+    const locations = this.#index.records.copy();
+    for (const segment of segments.values()) segment.views += 1;
+    const records = (first = 1): Iterable<PositionedRecord> => readRecords(segments, locations.from(first));
+    const close = (): void => {
+      for (const segment of segments.values()) segment.views -= 1;
+      segments.clear();
+      if (this.#log.retiredBytes > 0 && this.#closing === null) this.#log.syncSoon();
+    };
+    return { facts: () => readMetadata(segments, metadata), headers: records, records, close };
+  }
+
+  async sync(): Promise<void> {
+    await (this.#closing ?? this.#log.sync());
+  }
+
+  size(): { totalBytes: number; inUseBytes: number } {
+    return { totalBytes: this.#log.length + this.#log.retiredBytes, inUseBytes: this.#index.liveBytes };
+  }
+
+  shrink(): boolean {
+    if (!this.#isWasteful) return false;
+    this.#clean();
+    return true;
+  }
+
+  async defragment(pause: () => Promise<void>): Promise<void> {
+    const rest = async (): Promise<void> => {
+      await pause();
+      if (this.#closing !== null) throw new EngineError('failed', 'the engine is being closed');
+    };
+    await rest();
+    const older = [...this.#log.segments.values()];
+    const { id } = this.#log.beginSegment();
+    while (this.#oldestId < id) {
+      this.#clean();
+      await rest();
+    }
+    while (older.some(({ views }) => views > 0)) await rest();
+    await this.sync();
+  }
+
+  async close(): Promise<void> {
+    this.#closing ??= this.#log.sync().finally(() => {
+      this.#log.closeFiles();
+      this.indexFile?.close();
+    });
+    await this.#closing;
+  }
+
+  get #oldestId(): number {
+    return this.#log.segments.keys().next().value ?? Infinity;
+  }
+
+  get #isWasteful(): boolean {
+    return this.#log.length > cleanFromRatio * this.#index.liveBytes + this.#segmentMinBytes;
+  }
+
+  #clean(): void {
+    this.#prepareAppend();
+    this.#cleaner.step(
+      this.#segmentMinBytes / 8 + movedPerNewByte * Math.min(this.#newBytes, this.#segmentMinBytes),
+    );
+    this.#newBytes = 0;
+  }
+
+  #prepareAppend(): void {
+    const log = this.#log;
+    const fullBytes = Math.min(
+      segmentMaxBytes,
+      Math.max(this.#segmentMinBytes, segmentShare * this.#index.liveBytes),
+    );
+    if (log.tailLength >= fullBytes) log.beginSegment();
+    if (log.unsyncedBytes >= unsyncedSegmentsMax * this.#segmentMinBytes) log.syncSoon();
+  }
+}

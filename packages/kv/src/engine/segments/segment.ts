@@ -1,0 +1,78 @@
+import type { StoredRecord } from '../engine.ts';
+import { fileSystemError } from '../engine-directory.ts';
+import { EngineError } from '../engine-error.ts';
+import {
+  type Commit,
+  decodeCommit,
+  decodeItem,
+  headBytes,
+  type ItemKey,
+  tableLengthIn,
+} from './commit-format.ts';
+import type { EngineFile, EngineFiles } from './engine-files.ts';
+
+export function segmentName(id: number): string {
+  return `${String(id).padStart(10, '0')}.segment`;
+}
+
+/** The ids of the segments among these names, ascending. */
+export function segmentIdsIn(names: readonly string[]): number[] {
+  return names
+    .flatMap((name) => (/^\d{10}\.segment$/.test(name) ? Number.parseInt(name, 10) : []))
+    .sort((a, b) => a - b);
+}
+
+/** One open file of commits. Bytes with a wrong checksum are read twice, because one read may fail by chance. */
+export class Segment {
+  readonly id: number;
+  readonly file: EngineFile;
+  readonly #path: string;
+  /** The end of its last commit, and how much of that is durable. */
+  length = 0;
+  durableLength = 0;
+  /** The number of open views that may read it. */
+  views = 0;
+
+  constructor(files: EngineFiles, id: number, mode: 'read' | 'write' | 'create') {
+    this.id = id;
+    this.#path = `${files.directory}/${segmentName(id)}`;
+    this.file = files.open(segmentName(id), mode);
+  }
+
+  /** Unchecked bytes, with zeros beyond the end of the file. Throws an EngineError. */
+  bytesAt(offset: number, length: number): Uint8Array {
+    const bytes = new Uint8Array(length);
+    try {
+      this.file.read(bytes, offset);
+    } catch (error) {
+      throw fileSystemError(error, this.#path);
+    }
+    return bytes;
+  }
+
+  /** Null unless a commit with a sound table begins at `offset`, and ends by `end`. */
+  commitAt(offset: number, end: number): Commit | null {
+    const read = (): Commit | null => {
+      const length = tableLengthIn(this.bytesAt(offset, headBytes));
+      return offset + length > end ? null : decodeCommit(this.bytesAt(offset, length));
+    };
+    const commit = offset < end ? (read() ?? read()) : null;
+    return commit !== null && offset + commit.length <= end ? commit : null;
+  }
+
+  /** Throws an EngineError. */
+  itemAt(key: ItemKey, offset: number, length: number): StoredRecord {
+    return (
+      decodeItem(key, this.bytesAt(offset, length), 0, length) ??
+      decodeItem(key, this.bytesAt(offset, length), 0, length) ??
+      this.reportDamage(offset)
+    );
+  }
+
+  reportDamage(offset: number): never {
+    const path = this.#path;
+    throw new EngineError('damaged', `${path} is damaged or cut off at byte ${offset}: a checksum is wrong`, {
+      path,
+    });
+  }
+}
