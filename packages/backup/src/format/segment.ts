@@ -36,7 +36,8 @@ export function toBackupEntry(entry: Entry): StoreEntry {
   return { index, term, data: entry.kind === 'command' && !isTokenKey(entry.data) ? entry.data : null };
 }
 
-function isTokenKey(data: Uint8Array): boolean {
+/** Whether a backup leaves this command out. */
+export function isTokenKey(data: Uint8Array): boolean {
   if (!isAuthChange(data)) return false;
   const { body } = decodeCommand(data);
   return body.$case === 'authChange' && body.authChange.change?.$case === 'tokenKey';
@@ -69,12 +70,12 @@ export function withLoggedTimes({ entries, marks }: Segment, previous: Mark, sin
     let earliestMs = fromIndex + 1 < sinceIndex ? (mark.earliestMs ?? 0) : Infinity;
     for (const { index, data } of entries.slice(fromIndex - previous.index, mark.index - previous.index)) {
       if (index < sinceIndex) continue;
-      const nextMs = timestampIn(data)?.wallMs ?? wallMs;
-      isInOrder &&= nextMs >= wallMs;
+      const { wallMs: nextMs, stepMs } = timestampIn(data) ?? { wallMs, stepMs: 0 };
+      isInOrder &&= nextMs >= wallMs && stepMs >= 0;
       wallMs = nextMs;
       earliestMs = Math.min(earliestMs, wallMs);
       range.lowMs = Math.min(range.lowMs, wallMs);
-      range.highMs = Math.max(range.highMs, wallMs);
+      range.highMs = Math.max(range.highMs, wallMs, wallMs - stepMs);
     }
     dated.push({ ...mark, wallMs, earliestMs });
   }

@@ -109,7 +109,8 @@ class CrossingSearch {
       if (
         next !== null &&
         wallMs <= this.#wallMs &&
-        this.#wallMs < next.wallMs &&
+        // Before a step back, the clock may have gone on beyond the next timestamp.
+        this.#wallMs < next.wallMs - Math.min(0, next.stepMs) &&
         !(next.isFirst && followsCommand)
       ) {
         // The step was somewhere between the two. The clock ran before it and after it, so only the middle was certainly skipped.
@@ -149,9 +150,12 @@ class CrossingSearch {
   #inChainOfItsTime(crossing: Crossing): Crossing {
     if (chainStartMs(crossing.place.chain.chain) <= this.#wallMs) return crossing;
     const { kind, index, wallMs, marks } = crossing;
-    const place = this.#places.find(
-      ({ span: { end } }) =>
-        end.index <= index && end.wallMs === wallMs && end.revision === marks[1].revision,
+    const place = this.#places.findLast(
+      ({ chain, span: { end } }) =>
+        chainStartMs(chain.chain) <= this.#wallMs &&
+        end.index <= index &&
+        end.wallMs === wallMs &&
+        end.revision === marks[1].revision,
     );
     if (place === undefined || place === crossing.place || kind === 'skipped' || kind === 'gap')
       return crossing;

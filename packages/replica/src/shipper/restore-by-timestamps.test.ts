@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { thisMember } from '@quorate/kv';
+import { PutRequest } from '@quorate/protocol';
 import { BackedUpCluster, type BackedUpOptions } from '../testing/backed-up-cluster.ts';
 import { plainSealer } from '../testing/plain-backup.ts';
 
@@ -64,7 +66,7 @@ for (const [members, byMs, isRestarted, expected] of [
   [2, yearMs, true, [3, 4, 5, 6, 7]],
   [2, -yearMs, true, [3, 4, 5, 6, 7]],
   [1, yearMs, false, [3, '3', '3', 6, 7]],
-  [1, -yearMs, false, ['5', '5', 5, 6, 7]],
+  [1, -yearMs, false, [3, '5', 5, 6, 7]],
   [1, yearMs, true, [3, 3, 3, '3 or 6', '3 or 7']],
 ] as const) {
   test(`one clock of ${members} ${isRestarted ? 'starts off' : 'jumps'} by ${byMs} ms, and is corrected`, async () => {
@@ -119,4 +121,27 @@ test('a time before a new key needs the old one', async () => {
   const laterMs = await write(cluster);
   assert.deepEqual(await restoreAt(cluster, [idleMs]), [3]);
   assert.equal((await (await cluster.reader(1)).locate({ kind: 'time', wallMs: laterMs })).point.revision, 4);
+});
+
+test('a time is refused that the clock may have passed in a pause, before it was set back', async () => {
+  let aheadMs = 0;
+  await using cluster = await begin({ members: 1, dateAheadMs: () => aheadMs });
+  const twiceMs = (await write(cluster, 3000)) - 500;
+  aheadMs = -2000;
+  await write(cluster);
+  await write(cluster, 2000);
+  assert.deepEqual(await restoreAt(cluster, [twiceMs]), ['3 or 4']);
+});
+
+test('a write keeps its time behind the key for tokens, which a backup leaves out', async () => {
+  await using cluster = await begin({ members: 1 });
+  const beforeMs = await write(cluster);
+  const change = { $case: 'tokenKey', tokenKey: new Uint8Array(32) } as const;
+  const bodies = [
+    { $case: 'authChange', authChange: { change } },
+    { $case: 'put', put: PutRequest.create({ key: Uint8Array.of(1) }) },
+  ] as const;
+  const call = { deadlineMs: Infinity, author: thisMember };
+  await cluster.clock.finish(Promise.all(bodies.map((body) => cluster.member(1).propose(body, call))));
+  assert.deepEqual(await restoreAt(cluster, [beforeMs, beforeMs + 1]), [3, 4]);
 });

@@ -1,3 +1,4 @@
+import { isTokenKey } from '@quorate/backup/internal';
 import { logClockOf, timestampsVersion, withTimestamp } from '@quorate/kv/internal';
 import type { MonotonicMs, Proposal } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
@@ -34,7 +35,7 @@ export class Timestamps implements Feature, Timestamper {
     this.#ownMs = date.ownMs();
   }
 
-  /** Whether the cluster version has timestamps. */
+  /** Whether the cluster version has timestamps. A new leader appends nothing before it has applied a raise: see `NilextMode.decidingIndex`. */
   get isOn(): boolean {
     return this.#driver.store.versions.clusterVersion >= timestampsVersion;
   }
@@ -64,14 +65,17 @@ export class Timestamps implements Feature, Timestamper {
   stamp(proposals: readonly Proposal[]): readonly Proposal[] {
     const { core, store } = this.#driver;
     const { role, term, log } = core.state;
-    const [first] = proposals;
-    if (role.kind !== 'leader' || first === undefined || !this.isOn) return proposals;
+    if (role.kind !== 'leader' || !this.isOn) return proposals;
+    // A backup leaves out the key for tokens, and would lose its timestamp.
+    const at = proposals.findIndex(({ data }) => !isTokenKey(data));
+    const first = proposals[at];
+    if (first === undefined) return proposals;
     const last = this.#last;
     const isNewTerm = term !== last.term;
     const wasRefused = last.index > log.lastIndex;
     this.#last = {
       term,
-      index: log.lastIndex + 1,
+      index: log.lastIndex + 1 + at,
       wallMs: Math.max(0, Math.floor(this.nowMs())) + 1,
       // A leader in between may have logged the step.
       stepMs: isNewTerm ? 0 : this.#stepMs + (wasRefused ? last.stepMs : 0),
@@ -79,7 +83,7 @@ export class Timestamps implements Feature, Timestamper {
     };
     this.#stepMs = 0;
     if (this.#dueMs === Infinity) this.#dueMs = this.#driver.clock.monotonicMs() + measureEveryMs;
-    return proposals.with(0, { id: first.id, data: withTimestamp(first.data, this.#last) });
+    return proposals.with(at, { id: first.id, data: withTimestamp(first.data, this.#last) });
   }
 
   ticked(nowMs: MonotonicMs): void {

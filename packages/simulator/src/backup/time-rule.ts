@@ -43,7 +43,8 @@ export function crossingsOf(
   for (const [at, [index, { wallMs, revision }]] of held.entries()) {
     const next = held[at + 1]?.[1];
     const nextMs = next?.wallMs ?? Infinity;
-    if (wallMs === null || timeMs < wallMs || nextMs <= timeMs) continue;
+    const backMs = has(index, index + 1) ? Math.max(0, -(next?.stepMs ?? 0)) : 0;
+    if (wallMs === null || timeMs < wallMs || nextMs + backMs <= timeMs) continue;
     if (next === undefined) passed.push(index);
     else if (!has(index, index + 1)) passed.push(next.revision === revision ? index : 'gap');
     else if (timeMs < nextMs - next.stepMs || timeMs >= wallMs + next.stepMs) passed.push(index);

@@ -1,3 +1,4 @@
+import { toBackupEntry } from '@quorate/backup/internal';
 import { decodeCommand, type DecodedCommand, thisMember } from '@quorate/kv';
 import type { Entry, Input, Output, RaftCore } from '@quorate/raft';
 import type { MemberIdentity, RunObserver, Violation } from '../cluster/run-observer.ts';
@@ -49,7 +50,7 @@ export class HistoryTimes implements RunObserver {
       stampMs = command?.timestampMs ?? stampMs;
       const loggedMs = stampMs === undefined ? undefined : this.#loggedMs.get(`${entry.term}/${entry.index}`);
       while (madeMs.length <= (revisions[at] ?? 0)) madeMs.push(loggedMs ?? nowMs);
-      if (command === null) continue;
+      if (command === null || toBackupEntry(entry).data === null) continue;
       const fault = this.#wrongTimestamp(stampMs, loggedMs) ?? this.#faultOf(command, madeMs, nowMs);
       if (fault !== null) return { property: 'history-times', explanation: `entry ${entry.index} ${fault}` };
     }
