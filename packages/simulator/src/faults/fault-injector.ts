@@ -420,8 +420,10 @@ export class FaultInjector {
         return;
       case 'bit-flip': {
         const inSnapshot = fault.inSnapshot === true;
-        const where = member.disk.flipBit(inSnapshot);
-        injected.damaged ||= where !== null && !inSnapshot;
+        const where = member.disk.flipBit(inSnapshot, this.#canRepair(member));
+        const isInState = where?.includes('/state/') === true;
+        injected.stateDamage ||= isInState;
+        injected.damaged ||= where !== null && !inSnapshot && !isInState;
         return this.#trace.story(
           member.identity.name,
           where === null ? 'has nothing to damage' : `a bit flips in ${where}`,
