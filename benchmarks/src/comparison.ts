@@ -33,6 +33,11 @@ async function buildSystems(
 
 async function compare(run: Run, options: ComparisonOptions): Promise<void> {
   const built = await buildSystems(run, options);
+  const { alsoEngine: engine } = options;
+  if (engine !== undefined) {
+    const other = await buildQuorate({ ...run, settings: { ...run.settings, engine } }, thisCheckout);
+    built.push({ ...other, name: `quorate, ${engine}` });
+  }
   const systems = built.map(({ name }) => name);
   const stores = runComparison(run, built);
   if (options.json) {

@@ -9,9 +9,11 @@ export type ComparisonOptions = Settings & {
   readonly against?: string;
   /** Compares Quorate with a continuous backup to this URL, and without one. */
   readonly backup?: string;
+  readonly alsoEngine?: Settings['engine'];
   readonly json: boolean;
 };
 
+const engines = ['sqlite', 'segments', 'memory', 'lmdb'] as const;
 const stores = storesOf(parseLoads({}, []));
 export const rowNames: readonly string[] = stores.flatMap(({ rows }) => rows.map(({ name }) => name));
 
@@ -50,6 +52,7 @@ at the first run. Quorate's members run from a build, as users install it.
   --against VERSION    compare with a commit, or with another checkout after its npm ci, instead of etcd
   --backup URL         compare members with this --backup-url and members without, instead of etcd
   --peers [NAMES]      compare with Valkey, NATS and PostgreSQL, in rows of their own: see --peers --help
+  --also-engine NAME   add a last column for Quorate with this engine; the ratio stays that of the first two
   --no-etcd            measure Quorate alone
   --json               print one JSON document instead of Markdown tables
 ${settingsUsage}`;
@@ -81,7 +84,14 @@ export const settingsFlags = {
 
 /** Parses the command line. Returns null for `--help`. Throws a UsageError. */
 export function parseComparisonOptions(args: readonly string[]): ComparisonOptions | null {
-  const values = readFlags(args, { ...settingsFlags, etcd: flag, against: text, backup: text, json: flag });
+  const values = readFlags(args, {
+    ...settingsFlags,
+    etcd: flag,
+    against: text,
+    backup: text,
+    'also-engine': text,
+    json: flag,
+  });
   const { against, backup } = values;
   if (values.help === true) return null;
   if (backup !== undefined && against !== undefined) {
@@ -92,8 +102,13 @@ export function parseComparisonOptions(args: readonly string[]): ComparisonOptio
     etcd: (against ?? backup) === undefined && (values.etcd ?? true),
     ...(against !== undefined && { against }),
     ...(backup !== undefined && { backup }),
+    ...parseAlsoEngine(values['also-engine']),
     json: values.json ?? false,
   };
+}
+
+export function parseAlsoEngine(name: string | undefined): Pick<ComparisonOptions, 'alsoEngine'> {
+  return name === undefined ? {} : { alsoEngine: choice('also-engine', name, engines) };
 }
 
 type Flags = ReturnType<typeof readFlags<typeof settingsFlags>>;
@@ -138,7 +153,7 @@ function parseLoads(values: Flags, only: readonly string[]): Omit<Settings, 'onl
     singleRounds: 1,
     members: Number(choice('members', values.members ?? '3', ['1', '3', '5'])),
     replication: choice('replication', values.replication ?? 'pipelined', ['vanilla', 'pipelined']),
-    engine: choice('engine', values.engine ?? 'sqlite', ['sqlite', 'segments', 'memory', 'lmdb']),
+    engine: choice('engine', values.engine ?? 'sqlite', engines),
     ...(values.profile !== undefined && { profile: resolve(values.profile) }),
   };
 }

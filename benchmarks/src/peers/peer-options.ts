@@ -1,4 +1,4 @@
-import { parseSettings, settingsFlags } from '../comparison/comparison-options.ts';
+import { parseAlsoEngine, parseSettings, settingsFlags } from '../comparison/comparison-options.ts';
 import type { Settings } from '../comparison/settings.ts';
 import { choice, readFlags } from '../options.ts';
 import { peerRowsOf } from './peer-rows.ts';
@@ -10,6 +10,7 @@ export type PeerOptions = Settings & {
   readonly peers: readonly PeerName[];
   /** A commit or another checkout of Quorate, which gets a column too. */
   readonly against?: string;
+  readonly alsoEngine?: Settings['engine'];
   readonly json: boolean;
 };
 
@@ -33,6 +34,7 @@ builds NATS, and npm installs the clients at the first run. The row durability n
   --warm-up SECONDS    rounds of at least this time in all come first, and do not count (default 4)
   --replication MODE   Quorate's: vanilla or pipelined (default pipelined)
   --engine NAME        Quorate's: sqlite, segments, memory or lmdb (default sqlite)
+  --also-engine NAME   add a column for Quorate with this engine
   --profile DIRECTORY  save CPU profiles of Quorate there, as ROW-MEMBER.cpuprofile and ROW-client.cpuprofile; slows it
   --json               print one JSON document instead of a Markdown table
   --help               print this text
@@ -53,6 +55,7 @@ const flags = {
   'warm-up': text,
   replication: text,
   engine: text,
+  'also-engine': text,
   profile: text,
   json: flag,
   help: flag,
@@ -77,6 +80,7 @@ export function parsePeerOptions(args: readonly string[]): PeerOptions | null {
     only: only?.split(',').map((name) => choice('only', name, rowNames)) ?? rowNames,
     peers: [...new Set(chosen)],
     ...(against !== undefined && { against }),
+    ...parseAlsoEngine(values['also-engine']),
     json,
   };
 }

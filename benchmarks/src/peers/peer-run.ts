@@ -52,7 +52,10 @@ export async function comparePeers(run: Run, options: PeerOptions): Promise<void
 }
 
 /** Finds, builds and installs all that the run needs, so that nothing is missed after minutes of measuring. */
-async function prepareContenders(run: Run, { peers, against, only }: PeerOptions): Promise<Contender[]> {
+async function prepareContenders(
+  run: Run,
+  { peers, against, only, alsoEngine: engine }: PeerOptions,
+): Promise<Contender[]> {
   if (process.platform !== 'linux') throw new Error('--peers needs Linux, because CPU times come from /proc');
   if (only.includes('durability')) {
     versionOf(
@@ -61,6 +64,10 @@ async function prepareContenders(run: Run, { peers, against, only }: PeerOptions
     );
   }
   const others: Contender[] = [];
+  if (engine !== undefined) {
+    const other = await prepareQuorate({ ...run, settings: { ...run.settings, engine } }, thisCheckout);
+    others.push({ ...other, name: `Quorate, ${engine}` });
+  }
   for (const name of peers) others.push(await preparers[name](run));
   if (peers.some((name) => name !== 'floor')) await installLibraries(run.signal);
   return [

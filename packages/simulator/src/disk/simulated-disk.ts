@@ -78,7 +78,9 @@ export class SimulatedDisk extends MemoryDisk {
 
   /** Flips a bit of durable data. Returns the file and the position, or null if there is nothing to damage. */
   flipBit(inSnapshot = false, mayHitSegments = false): string | null {
-    const files = [...this.files()].filter(({ path }) => inSnapshot ? path.endsWith('.snapshot') : mayHitSegments || !/\/state\/.*segment/.test(path));
+    const files = [...this.files()].filter(({ path }) =>
+      inSnapshot ? path.endsWith('.snapshot') : mayHitSegments || !/\/state\/.*segment/.test(path),
+    );
     for (const { path, inode } of this.random.shuffled(files)) {
       // A snapshot is complete when it has its name, so no part of it can be a torn write.
       const position = inode.flipBit(this.random, inSnapshot);
