@@ -141,7 +141,8 @@ class MemorySocket extends Socket {
     const peer = this.#peer;
     if (peer === null) return;
     for (let start = 0; start < bytes.length && !peer.destroyed; start += readMaxBytes) {
-      const chunk = bytes.subarray(start, start + readMaxBytes);
+      // As with a real socket, each chunk has memory of its own. A member copies entries out of larger buffers.
+      const chunk = Buffer.from(new Uint8Array(bytes.subarray(start, start + readMaxBytes)).buffer);
       peer.#traffic.bytesRead += chunk.length;
       peer.push(chunk);
     }
