@@ -20,6 +20,18 @@ test('a command is returned once, and only for the array that it was decoded fro
   assert.deepEqual(commands.take(second), decodeCommand(second));
 });
 
+test('the last two short commands are returned once, and only for their own arrays', () => {
+  const commands = new DecodedCommands();
+  const [oldest, ...newest] = [put('a', 10), put('b', 10), put('c', 10)] as const;
+  for (const data of [oldest, ...newest]) commands.add(data);
+  assert.equal(commands.take(oldest), undefined);
+  for (const data of newest) {
+    assert.equal(commands.take(data.slice()), undefined);
+    assert.deepEqual(commands.take(data), decodeCommand(data));
+    assert.equal(commands.take(data), undefined);
+  }
+});
+
 test('only the newest commands are kept', () => {
   const commands = new DecodedCommands();
   const all = Array.from({ length: 30 }, (_, number) => put(`${number}`, 100_000));

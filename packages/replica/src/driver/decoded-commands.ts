@@ -1,9 +1,11 @@
 import { type DecodedCommand, decodeCommand } from '@quorate/kv';
 
-/** A shorter command is decoded again, which is cheaper than to look for it among thousands. */
+/** Of shorter commands only the last two are kept: to decode one again is cheaper than to look for it among thousands. */
 const keptMinBytes = 4 * 1024;
 /** The most encoded bytes of all commands that are kept. Decoded, they take several times as much. */
 const keptMaxBytes = 1024 * 1024;
+
+type Kept = { readonly data: Uint8Array; readonly command: DecodedCommand };
 
 /**
  * A follower decodes each command when it arrives, to check it. This keeps the result until the command is applied, which
@@ -11,13 +13,21 @@ const keptMaxBytes = 1024 * 1024;
  */
 export class DecodedCommands {
   /** In the order of their arrival. */
-  readonly #kept: { readonly data: Uint8Array; readonly command: DecodedCommand }[] = [];
+  readonly #kept: Kept[] = [];
   #bytes = 0;
+  /** When writes come one at a time, a follower learns that one is committed with the next. */
+  #lastShort: Kept | null = null;
+  #previousShort: Kept | null = null;
 
   /** Decodes a command, and may keep it. Throws as `decodeCommand` does. */
   add(data: Uint8Array): void {
     const command = decodeCommand(data);
-    if (data.length < keptMinBytes || data.length > keptMaxBytes) return;
+    if (data.length < keptMinBytes) {
+      this.#previousShort = this.#lastShort;
+      this.#lastShort = { data, command };
+      return;
+    }
+    if (data.length > keptMaxBytes) return;
     this.#kept.push({ data, command });
     this.#bytes += data.length;
     while (this.#bytes > keptMaxBytes) this.#drop(1);
@@ -28,11 +38,19 @@ export class DecodedCommands {
    * applied or have not entered the log.
    */
   take(data: Uint8Array): DecodedCommand | undefined {
-    if (data.length < keptMinBytes) return undefined;
+    if (data.length < keptMinBytes) return this.#takeShort(data);
     const index = this.#kept.findIndex((each) => each.data === data);
     const command = this.#kept[index]?.command;
     this.#drop(index + 1);
     return command;
+  }
+
+  #takeShort(data: Uint8Array): DecodedCommand | undefined {
+    const kept = this.#lastShort?.data === data ? this.#lastShort : this.#previousShort;
+    if (kept?.data !== data) return undefined;
+    this.#previousShort = null;
+    if (kept === this.#lastShort) this.#lastShort = null;
+    return kept.command;
   }
 
   #drop(count: number): void {
