@@ -59,6 +59,8 @@ export class QuotaCompaction implements Feature {
   #goal = { revision: 0, reason: '' };
   #lastPosition: number;
   #isTick = false;
+  /** Whether the last turn found nothing to do, and no entry was applied since. */
+  #isIdle = false;
   #isFull = false;
   #hasRefused = false;
   #isProposing = false;
@@ -93,16 +95,23 @@ export class QuotaCompaction implements Feature {
     this.#isTick = true;
   }
 
+  applied(): void {
+    this.#isIdle = false;
+  }
+
   turn(): void {
     const { store, core, writes } = this.#driver;
     const isTick = this.#isTick;
+    if (this.#isIdle && !isTick && !writes.hasHeld && !store.isWithinEntry) return;
     const written = Math.max(0, store.nextPosition - this.#lastPosition);
     this.#isTick = false;
+    this.#isIdle = false;
     this.#isFull = false;
     this.#lastPosition = store.nextPosition;
     if (store.isInstalling) return;
+    const { isRemoving } = store;
     const hasGrown = this.#usedBytes - this.#measured.usedBytes > this.#quotaBytes / 64;
-    const hasShrunk = !store.isRemoving && store.compactedRevision !== this.#measured.removedRevision;
+    const hasShrunk = !isRemoving && store.compactedRevision !== this.#measured.removedRevision;
     if (isTick || hasGrown || hasShrunk) this.#measureEngine();
     const heldBytes = writes.hasHeld ? this.#releaseWrites(null) : 0;
     const startRatio = core.role === 'leader' ? leaderStartRatio : followerStartRatio;
@@ -113,6 +122,7 @@ export class QuotaCompaction implements Feature {
     }
     if (neededBytes >= this.#quotaBytes * startRatio || this.#hasGoal)
       this.#makeRoom(neededBytes, isTick, written);
+    else this.#isIdle = !isRemoving;
   }
 
   stop(): void {
