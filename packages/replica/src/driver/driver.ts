@@ -37,7 +37,19 @@ type OrderedCall = Call & { readonly onQueued?: () => void };
 /** In how many turns after a tick the store is tidied, if there is so much to do. Each takes a few milliseconds. */
 const tidyTurnsMax = 4;
 
-type FrequentHook = Exclude<keyof Feature, 'answers' | 'refused' | 'ticked' | 'stop' | 'close'>;
+type FrequentHook = Exclude<
+  keyof Feature,
+  'answers' | 'connected' | 'observed' | 'refused' | 'ticked' | 'stop' | 'close'
+>;
+
+/** The inputs and messages that a feature may delay. */
+const requestKinds: ReadonlySet<Input['type'] | Message['type']> = new Set([
+  'propose',
+  'propose-configuration',
+  'forwarded-proposals',
+  'read',
+  'forwarded-read',
+]);
 
 /**
  * Drives the core, the log, the state machine and the peers of one member.
@@ -86,6 +98,7 @@ export class Driver {
     settles: [],
     drops: [],
     stamps: [],
+    received: [],
     stepped: [],
     turn: [],
     applied: [],
@@ -302,6 +315,7 @@ export class Driver {
    */
   isDelayed(input: Input): boolean {
     const kind = input.type === 'message' ? input.message.type : input.type;
+    if (!requestKinds.has(kind)) return false;
     if ((kind === 'propose' || kind === 'forwarded-proposals') && !this.timestamper.isReady) return true;
     return this.#with.delays.some((feature) => feature.delays?.(input) === true);
   }
@@ -336,7 +350,7 @@ export class Driver {
     if (output.logReads.length > 0) for (const read of output.logReads) this.#logReader.read(read);
     this.#requests.stepped(output);
     if (output.events.length > 0) for (const event of output.events) this.#observe(event);
-    for (const feature of this.#with.stepped) feature.stepped?.(input, output);
+    this.#notifyFeatures(input, output);
     return output;
   }
 
@@ -555,6 +569,18 @@ export class Driver {
     this.#tidyTurns -= 1;
     if (!this.store.tidy()) this.#tidyTurns = 0;
     else if (this.#tidyTurns > 0) this.wake();
+  }
+
+  #notifyFeatures(input: Input, output: Output): void {
+    if (input.type === 'message') {
+      for (const feature of this.#with.received) feature.received?.(input.message, output);
+    } else if (input.type === 'peer-connected') {
+      for (const feature of this.#features) feature.connected?.(input.peer);
+    }
+    for (const event of output.events) {
+      if (event.type !== 'committed') for (const feature of this.#features) feature.observed?.(event);
+    }
+    for (const feature of this.#with.stepped) feature.stepped?.(input, output);
   }
 
   #observe(event: RaftEvent): void {

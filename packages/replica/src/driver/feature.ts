@@ -1,5 +1,14 @@
 import type { ApplyResult, CommandBody, KeyRange } from '@quorate/kv';
-import type { Entry, Input, MemberId, Message, MonotonicMs, Output, Proposal } from '@quorate/raft';
+import type {
+  Entry,
+  Input,
+  MemberId,
+  Message,
+  MonotonicMs,
+  Output,
+  Proposal,
+  RaftEvent,
+} from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { PeerRequest, ResponseTo } from '../peers/peer-call.ts';
 
@@ -31,7 +40,7 @@ export interface Feature {
   queued?(body: CommandBody, call: Call, answer: Promise<unknown>): void;
   /**
    * Whether the core must get this input later. It is offered again in every turn. The feature may first step the core
-   * with an input of its own.
+   * with an input of its own. Only proposals and reads are offered, of this member or forwarded by another.
    */
   delays?(input: Input): boolean;
   /**
@@ -43,7 +52,16 @@ export interface Feature {
   drops?(message: Message): boolean;
   /** Called after each step of the core, before any of its output is written or sent. May add fields to its messages. */
   stamps?(input: Input, output: Output): void;
-  /** Called after each step of the core, when its output is being processed. Must not step the core. */
+  /** The core has handled this message of a peer. Must not step the core. */
+  received?(message: Message, output: Output): void;
+  /** The core has learned that a peer is connected. Must not step the core. */
+  connected?(peer: MemberId): void;
+  /** Called with each event of a step, except `committed`, which every write causes. Must not step the core. */
+  observed?(event: RaftEvent): void;
+  /**
+   * Called after each step of the core, and after the three hooks above. Prefer those, because one write takes five steps on a
+   * leader. Must not step the core.
+   */
   stepped?(input: Input, output: Output): void;
   /** Called when all inputs of the turn are handled, before messages are sent. May step the core. */
   turn?(): void;

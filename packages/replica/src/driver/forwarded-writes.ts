@@ -1,4 +1,4 @@
-import type { Input, LogIndex, Message, Output } from '@quorate/raft';
+import type { LogIndex, Message, Output, RaftEvent } from '@quorate/raft';
 import type { QueueTicket } from '../load-shedder.ts';
 import type { Driver } from './driver.ts';
 import type { AppliedBatch, Feature } from './feature.ts';
@@ -40,15 +40,16 @@ export class ForwardedWrites implements Feature {
     return true;
   }
 
-  stepped(input: Input, { persist }: Output): void {
+  received(message: Message, { persist }: Output): void {
     const { core, admission } = this.#driver;
-    if (core.role !== 'leader') {
-      if (this.#tickets.size === 0) return;
-      for (const ticket of this.#tickets.values()) admission.shedder.drop(ticket);
-      this.#tickets.clear();
-    } else if (input.type === 'message' && input.message.type === 'forwarded-proposals') {
-      for (const { index } of persist?.entries ?? []) this.#tickets.set(index, admission.shedder.enter());
-    }
+    if (message.type !== 'forwarded-proposals' || core.role !== 'leader') return;
+    for (const { index } of persist?.entries ?? []) this.#tickets.set(index, admission.shedder.enter());
+  }
+
+  observed(event: RaftEvent): void {
+    if (event.type !== 'role-changed' || event.role === 'leader') return;
+    for (const ticket of this.#tickets.values()) this.#driver.admission.shedder.drop(ticket);
+    this.#tickets.clear();
   }
 
   applied({ last }: AppliedBatch): void {

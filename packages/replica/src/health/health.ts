@@ -1,11 +1,4 @@
-import {
-  formatMemberId,
-  type Input,
-  type MemberId,
-  type MonotonicMs,
-  type Output,
-  votersOf,
-} from '@quorate/raft';
+import { formatMemberId, type MemberId, type MonotonicMs, type RaftEvent, votersOf } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature, PeerAnswers } from '../driver/feature.ts';
 import { type Condition, PeerCallError } from '../peers/peer-call.ts';
@@ -98,16 +91,16 @@ export class Health implements Feature {
     return null;
   }
 
-  stepped(input: Input, { events }: Output): void {
-    if (input.type === 'peer-connected') this.#mayBeOutranked = true;
-    if (events.length === 0) return;
-    for (const event of events) {
-      if (event.type === 'configuration-changed') this.#mayBeOutranked = true;
-      else if (event.type === 'transfer-started') this.#rest(restAfterTransferMs);
-      else if (event.type === 'role-changed' && event.role === 'leader') {
-        this.#electedMs = this.#driver.clock.monotonicMs();
-        this.#mayBeOutranked = true;
-      }
+  connected(): void {
+    this.#mayBeOutranked = true;
+  }
+
+  observed(event: RaftEvent): void {
+    if (event.type === 'configuration-changed') this.#mayBeOutranked = true;
+    else if (event.type === 'transfer-started') this.#rest(restAfterTransferMs);
+    else if (event.type === 'role-changed' && event.role === 'leader') {
+      this.#electedMs = this.#driver.clock.monotonicMs();
+      this.#mayBeOutranked = true;
     }
   }
 

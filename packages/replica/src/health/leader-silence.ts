@@ -1,4 +1,4 @@
-import type { Input, MemberId, MonotonicMs, Term } from '@quorate/raft';
+import type { MemberId, Message, MonotonicMs, Term } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import { Peak } from '../driver/peak.ts';
@@ -27,9 +27,7 @@ export class LeaderSilence implements Feature {
     this.#longestPause = new Peak(driver.clock.monotonicMs());
   }
 
-  stepped(input: Input): void {
-    if (input.type !== 'message') return;
-    const { type, from, term } = input.message;
+  received({ type, from, term }: Message): void {
     if (type !== 'heartbeat-request' && type !== 'append-request') return;
     const nowMs = this.#driver.clock.monotonicMs();
     const heard = this.#heard.get(from);

@@ -123,8 +123,8 @@ export class HistoryGuard implements Feature {
   }
 
   /** Followers send each other no messages, but a greeting compares the histories too. */
-  stepped(input: Input): void {
-    if (input.type === 'peer-connected') this.#forget(input.peer);
+  connected(peer: MemberId): void {
+    this.#forget(peer);
   }
 
   ticked(nowMs: MonotonicMs): void {

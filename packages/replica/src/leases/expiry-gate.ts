@@ -1,6 +1,6 @@
 import type { CommandBody, Lease } from '@quorate/kv';
 import { needsOf } from '@quorate/protocol/internal';
-import type { Input, MonotonicMs } from '@quorate/raft';
+import type { Message, MonotonicMs } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature, ReadKeys } from '../driver/feature.ts';
@@ -94,9 +94,8 @@ export class ExpiryGate implements Feature {
     return this.#waiting.add(call);
   }
 
-  stepped(input: Input): void {
-    if (input.type === 'message' && input.message.from === this.#driver.core.leader)
-      this.#hasHeardLeader = true;
+  received({ from }: Message): void {
+    this.#hasHeardLeader ||= from === this.#driver.core.leader;
   }
 
   turn(): void {

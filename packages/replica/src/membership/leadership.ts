@@ -1,4 +1,4 @@
-import type { Input, MemberId, MonotonicMs, Output } from '@quorate/raft';
+import type { MemberId, MonotonicMs, RaftEvent } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature, PeerAnswers } from '../driver/feature.ts';
@@ -76,12 +76,9 @@ export class Leadership implements Feature {
     if (successor !== null) await this.transferTo(successor, call);
   }
 
-  stepped(_input: Input, { events }: Output): void {
-    if (events.length === 0) return;
-    for (const event of events) {
-      if (event.type === 'leader-changed') this.#transfer.leaderChanged(event.leader);
-      else if (event.type === 'transfer-aborted') this.#transfer.aborted(event.to);
-    }
+  observed(event: RaftEvent): void {
+    if (event.type === 'leader-changed') this.#transfer.leaderChanged(event.leader);
+    else if (event.type === 'transfer-aborted') this.#transfer.aborted(event.to);
   }
 
   ticked(nowMs: MonotonicMs): void {

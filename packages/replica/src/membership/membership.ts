@@ -1,7 +1,6 @@
 import { advice } from '@quorate/protocol/internal';
 import {
   formatMemberId,
-  type Input,
   type LoggedConfiguration,
   type LogIndex,
   type MemberId,
@@ -9,7 +8,7 @@ import {
   type Message,
   type MonotonicMs,
   noIndex,
-  type Output,
+  type RaftEvent,
   toMemberId,
 } from '@quorate/raft';
 import type { Call } from '../call.ts';
@@ -194,9 +193,12 @@ export class Membership implements Feature {
     if (isNew && isMissed) this.knownBefore();
   }
 
-  stepped(input: Input, { events }: Output): void {
-    if (input.type === 'message') this.#heardMs.set(input.message.from, this.#driver.clock.monotonicMs());
-    if (events.some(({ type }) => type === 'configuration-changed')) this.updatePeers();
+  received({ from }: Message): void {
+    this.#heardMs.set(from, this.#driver.clock.monotonicMs());
+  }
+
+  observed(event: RaftEvent): void {
+    if (event.type === 'configuration-changed') this.updatePeers();
   }
 
   turn(): void {
