@@ -323,13 +323,15 @@ function noteLeaderChange(step: Step, leaderBefore: MemberId | null, termBefore:
  * that stays for long survives the collections of young garbage, and only a full collection frees it then.
  */
 function trimCache({ state, options }: Step): void {
+  const doneMaxBytes = options.logCacheMaxBytes / 8;
+  if (state.log.cacheBytes <= doneMaxBytes) return;
   const evictable = evictableIndex(state);
   evictFromCache(state.log, evictable, options.logCacheMaxBytes);
   let done = state.applying.handedOut < evictable ? state.applying.handedOut : evictable;
   if (state.role.kind === 'leader') {
     for (const { match } of state.role.peers.values()) if (match < done) done = match;
   }
-  evictFromCache(state.log, done, options.logCacheMaxBytes / 8);
+  evictFromCache(state.log, done, doneMaxBytes);
 }
 
 /** The last entry that may leave the cache: it is committed and can be read from storage again. */
