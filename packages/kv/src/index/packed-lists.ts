@@ -146,10 +146,11 @@ export class PackedLists<Items extends Uint8Array | Uint32Array | Float64Array> 
 
   #closeGaps(old: Items, packed: Items): void {
     for (let row = 0, at = 0; row < partRows; row++) {
-      if (this.itemsOf(row) !== old) continue;
+      const limit = this.#limitOf(row);
+      if (limit === 0 || this.itemsOf(row) !== old) continue;
       const start = this.startOf(row);
       const length = this.endOf(row) - start;
-      const room = this.#limitOf(row) - start;
+      const room = limit - start;
       copy(old, start, length, packed, at);
       this.#setBounds(row, at, length, room);
       at += room;
