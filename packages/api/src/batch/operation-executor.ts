@@ -69,7 +69,8 @@ export class OperationExecutor {
       }
     }
     this.#shared.flush();
-    return Promise.all([...running, this.#readAll()]);
+    if (this.#serializable.length + this.#linearizable.length > 0) running.push(this.#readAll());
+    return Promise.all(running);
   }
 
   /** Starts a write, or returns null after putting a read aside. Throws an ApiError if the operation is malformed. */

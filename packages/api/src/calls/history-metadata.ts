@@ -17,10 +17,10 @@ export function tellHistory<Response>(
   caller: Caller,
   response: Response,
 ): Response {
-  const historyId = historyIdFor(member, caller);
-  if (historyId === undefined) return response;
   const { header } = response as { header?: ResponseHeader };
   // `headerAt` has made it for this caller. One without a cluster id is the state machine's, which may keep it.
-  if (header !== undefined && header.clusterId !== 0n) header.historyId = historyId;
+  if (header === undefined || header.clusterId === 0n) return response;
+  const historyId = historyIdFor(member, caller);
+  if (historyId !== undefined) header.historyId = historyId;
   return response;
 }

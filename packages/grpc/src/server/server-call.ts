@@ -104,6 +104,8 @@ export class ServerCall implements StreamUser {
   readonly stream: Http2Stream;
   readonly #http2: Http2Connection;
   readonly #fields: Fields;
+  /** Answers are compressed for a client that does so itself. */
+  readonly #isPacked: boolean;
   readonly path: string;
   /** Whether this is a call at all. */
   readonly isGrpc: boolean;
@@ -142,6 +144,9 @@ export class ServerCall implements StreamUser {
     this.path = fields.get(':path') ?? '';
     const isPost = fields.get(':method') === 'POST';
     this.isGrpc = isPost && fields.get('content-type')?.startsWith('application/grpc') === true;
+    this.#isPacked =
+      fields.get('grpc-encoding') === encodingName &&
+      fields.get('grpc-accept-encoding')?.includes(encodingName) === true;
     const length = fields.get('content-length');
     if (length !== undefined) this.#announcedBytes = Number(length);
   }
@@ -324,12 +329,6 @@ export class ServerCall implements StreamUser {
   /** Nothing is left of the stream. */
   close(): void {
     this.#hold(0, 0);
-  }
-
-  /** Answers are compressed for a client that does so itself. */
-  get #isPacked(): boolean {
-    if (this.#fields.get('grpc-encoding') !== encodingName) return false;
-    return this.#fields.get('grpc-accept-encoding')?.includes(encodingName) === true;
   }
 
   /** Tells who does not speak gRPC what this server is. */
