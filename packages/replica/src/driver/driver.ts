@@ -21,6 +21,7 @@ import { ClientRequests } from './client-requests.ts';
 import { CommitNotices, withPatience } from './commit-notices.ts';
 import { logEvent } from './event-log.ts';
 import { type Feature, noKeys, type ReadKeys, type Timestamper } from './feature.ts';
+import { FeatureSet } from './feature-set.ts';
 import { LogReader } from './log-reader.ts';
 import { memberName } from './member-name.ts';
 import { MessageCheck } from './message-check.ts';
@@ -36,11 +37,6 @@ type OrderedCall = Call & { readonly onQueued?: () => void };
 
 /** In how many turns after a tick the store is tidied, if there is so much to do. Each takes a few milliseconds. */
 const tidyTurnsMax = 4;
-
-type FrequentHook = Exclude<
-  keyof Feature,
-  'answers' | 'connected' | 'observed' | 'refused' | 'ticked' | 'stop' | 'close'
->;
 
 /** The inputs and messages that a feature may delay. */
 const requestKinds: ReadonlySet<Input['type'] | Message['type']> = new Set([
@@ -85,24 +81,7 @@ export class Driver {
   /** The commit index in the last entries from a leader, which may be beyond this member's log. */
   leaderCommit = 0;
 
-  #features: Feature[] = [];
-  /** The features that have a hook, for the hooks that every request passes. To ask the others takes time, too. */
-  readonly #with: Record<FrequentHook, Feature[]> = {
-    prepares: [],
-    dateOf: [],
-    admit: [],
-    orders: [],
-    holds: [],
-    queued: [],
-    delays: [],
-    settles: [],
-    drops: [],
-    stamps: [],
-    received: [],
-    stepped: [],
-    turn: [],
-    applied: [],
-  };
+  readonly #features = new FeatureSet();
   readonly #requests: ClientRequests;
   readonly #logReader: LogReader;
   readonly #messageCheck: MessageCheck;
@@ -180,17 +159,12 @@ export class Driver {
 
   /** Adds a feature. Its hooks are called after those of earlier features. */
   add(feature: Feature): void {
-    this.#features.push(feature);
-    for (const [hook, features] of Object.entries(this.#with)) {
-      if (hook in feature) features.push(feature);
-    }
+    this.#features.add(feature);
   }
 
   /** Calls the hooks of a feature no more. A hook may call this. */
   remove(feature: Feature): void {
-    this.#features = this.#features.filter((each) => each !== feature);
-    for (const hook of Object.keys(this.#with) as FrequentHook[])
-      this.#with[hook] = this.#with[hook].filter((each) => each !== feature);
+    this.#features.remove(feature);
   }
 
   /** Connects the member with its peers, and starts the ticks. `membership` learns what peers know about this member. */
@@ -261,7 +235,7 @@ export class Driver {
     try {
       this.checkCall(call);
       this.corruptionGate.check();
-      const settled = this.#with.settles.flatMap((feature) => feature.settles?.(keys, call) ?? []);
+      const settled = this.#features.with.settles.flatMap((feature) => feature.settles?.(keys, call) ?? []);
       if (settled.length === 0) return this.#read(call, owner);
       return Promise.all(settled).then(() => this.#read(call, owner));
     } catch (error) {
@@ -317,17 +291,17 @@ export class Driver {
     const kind = input.type === 'message' ? input.message.type : input.type;
     if (!requestKinds.has(kind)) return false;
     if ((kind === 'propose' || kind === 'forwarded-proposals') && !this.timestamper.isReady) return true;
-    return this.#with.delays.some((feature) => feature.delays?.(input) === true);
+    return this.#features.with.delays.some((feature) => feature.delays?.(input) === true);
   }
 
   /** Throws a StoreError or a ReplicaError if a feature refuses a write of this size. */
   admit(body: CommandBody, bytes: number): void {
-    for (const feature of this.#with.admit) feature.admit?.(body, bytes);
+    for (const feature of this.#features.with.admit) feature.admit?.(body, bytes);
   }
 
   /** Whether a feature would hold a write of this size. */
   isHeld(body: CommandBody, bytes: number): boolean {
-    for (const feature of this.#with.holds) if (feature.holds?.(body, bytes) === true) return true;
+    for (const feature of this.#features.with.holds) if (feature.holds?.(body, bytes) === true) return true;
     return false;
   }
 
@@ -342,7 +316,7 @@ export class Driver {
     }
     const output = this.core.step(input, this.clock.monotonicMs());
     this.options.observer?.stepped(this.core, input, output);
-    for (const feature of this.#with.stamps) feature.stamps?.(input, output);
+    for (const feature of this.#features.with.stamps) feature.stamps?.(input, output);
     // Most lists of most outputs are empty, and until V8 has optimized a loop, even an empty one allocates.
     if (output.messages.length > 0) for (const message of output.messages) this.#outbox.push(message);
     this.persister.add(output.persist, output.messagesAfterPersist);
@@ -350,7 +324,7 @@ export class Driver {
     if (output.logReads.length > 0) for (const read of output.logReads) this.#logReader.read(read);
     this.#requests.stepped(output);
     if (output.events.length > 0) for (const event of output.events) this.#observe(event);
-    this.#notifyFeatures(input, output);
+    this.#features.stepped(input, output);
     return output;
   }
 
@@ -411,7 +385,7 @@ export class Driver {
     this.#stop();
     await this.#transport?.close();
     await this.persister.close();
-    for (const feature of this.#features) await feature.close?.();
+    for (const feature of this.#features.all) await feature.close?.();
     await this.#logReader.close();
   }
 
@@ -423,7 +397,7 @@ export class Driver {
     isUpToDate = false,
   ): Promise<CommandResponse> {
     try {
-      for (const feature of this.#with.prepares) {
+      for (const feature of this.#features.with.prepares) {
         const prepared = feature.prepares?.(body, call) ?? null;
         if (prepared !== null) return prepared.then(() => this.#submit(body, call, repeats, isUpToDate));
       }
@@ -462,9 +436,9 @@ export class Driver {
       this.corruptionGate.check();
       this.applier.checkLag(this.core.commit);
     }
-    const request = this.#requests.encode(body, call, this.#with.dateOf[0]?.dateOf?.(body));
+    const request = this.#requests.encode(body, call, this.#features.with.dateOf[0]?.dateOf?.(body));
     this.admit(body, request.data.length);
-    for (const feature of this.#with.orders) {
+    for (const feature of this.#features.with.orders) {
       const turn = feature.orders?.(body, call) ?? null;
       if (turn !== null) return turn.then(() => this.#write(body, call, repeats, answerBytes));
     }
@@ -472,7 +446,7 @@ export class Driver {
     const answer = this.#requests.write(request, call, repeats, answerBytes);
     if (isHeld) this.#requests.writes.hold(request.sequence, body);
     else (call as OrderedCall).onQueued?.();
-    for (const feature of this.#with.queued) feature.queued?.(body, call, answer);
+    for (const feature of this.#features.with.queued) feature.queued?.(body, call, answer);
     this.wake();
     return answer;
   }
@@ -493,7 +467,7 @@ export class Driver {
     // The peer does not send its deadline, and gives up by itself.
     const call = { deadlineMs: this.clock.monotonicMs() + 5 * this.electionTimeoutMs };
     this.checkCall(call);
-    for (const { answers } of this.#features) {
+    for (const { answers } of this.#features.all) {
       const answer = answers?.[request.type] as
         | ((request: Request, from: MemberId, call: Call) => Promise<PeerResponse>)
         | undefined;
@@ -520,7 +494,7 @@ export class Driver {
       }
       const isDelayed = (input: Input): boolean => this.isDelayed(input);
       for (const input of this.#requests.inputs(this.core, isDelayed)) this.step(input);
-      for (const feature of this.#with.turn) feature.turn?.();
+      for (const feature of this.#features.with.turn) feature.turn?.();
       this.#flush();
       this.#applyNext();
       // Old events are read in slices, one each turn, so that watchers with an old start revision do not delay other
@@ -533,9 +507,9 @@ export class Driver {
   }
 
   #passes(message: Message): boolean {
-    for (const feature of this.#with.drops) if (feature.drops?.(message) === true) return false;
+    for (const feature of this.#features.with.drops) if (feature.drops?.(message) === true) return false;
     if (this.#messageCheck.passes(message)) return true;
-    for (const feature of this.#features) feature.refused?.(message);
+    for (const feature of this.#features.all) feature.refused?.(message);
     return false;
   }
 
@@ -561,7 +535,7 @@ export class Driver {
     }
     this.#lastTickMs = nowMs;
     this.#requests.tick(nowMs, this.core.leader !== null);
-    for (const feature of this.#features) feature.ticked?.(nowMs);
+    for (const feature of this.#features.all) feature.ticked?.(nowMs);
   }
 
   /** Throws if a read has found a fault in the engine, so that this is reported now and not only with the next entry. */
@@ -569,18 +543,6 @@ export class Driver {
     this.#tidyTurns -= 1;
     if (!this.store.tidy()) this.#tidyTurns = 0;
     else if (this.#tidyTurns > 0) this.wake();
-  }
-
-  #notifyFeatures(input: Input, output: Output): void {
-    if (input.type === 'message') {
-      for (const feature of this.#with.received) feature.received?.(input.message, output);
-    } else if (input.type === 'peer-connected') {
-      for (const feature of this.#features) feature.connected?.(input.peer);
-    }
-    for (const event of output.events) {
-      if (event.type !== 'committed') for (const feature of this.#features) feature.observed?.(event);
-    }
-    for (const feature of this.#with.stepped) feature.stepped?.(input, output);
   }
 
   #observe(event: RaftEvent): void {
@@ -596,7 +558,7 @@ export class Driver {
     const applied = this.applier.applyNext();
     if (this.applier.hasMore) this.wake();
     if (applied === null) return;
-    for (const feature of this.#with.applied) feature.applied?.(applied);
+    for (const feature of this.#features.with.applied) feature.applied?.(applied);
     const { index } = applied.last;
     // A follower applies one entry while it writes the next. The end of that write starts a turn anyway.
     const mayWait = index === this.core.commit && this.persister.isWriting && !this.isStopped;
@@ -625,7 +587,7 @@ export class Driver {
     this.applier.drop();
     this.failRequests('stopped', 'the member is stopping');
     this.readTurns.stop();
-    for (const feature of this.#features) feature.stop?.();
+    for (const feature of this.#features.all) feature.stop?.();
   }
 }
 
