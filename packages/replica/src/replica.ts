@@ -161,11 +161,7 @@ export class Replica {
     this.#historyGuard = new HistoryGuard(driver, history, staleAlarm);
     driver.add(this.#historyGuard);
     driver.add(new RollbackGuard(driver, history, this.#membership));
-    const health = new Health(driver);
-    this.health = health;
-    driver.add(health);
-    const silenceMinMs = options.health?.silenceMinMs;
-    if (silenceMinMs !== undefined) driver.add(new LeaderSilence(driver, silenceMinMs));
+    this.health = addHealth(driver);
     driver.add(snapshots);
     driver.add(this.#leadership);
     this.largestPrefixes = addIntegrity(driver, new StateRepair(driver, snapshots, this.#leadership));
@@ -346,4 +342,12 @@ async function closeParts({ log, store }: ReplicaOptions): Promise<void> {
   } finally {
     await store.close();
   }
+}
+
+function addHealth(driver: Driver): Health {
+  const health = new Health(driver);
+  driver.add(health);
+  const silenceMinMs = driver.options.health?.silenceMinMs;
+  if (silenceMinMs !== undefined) driver.add(new LeaderSilence(driver, silenceMinMs));
+  return health;
 }

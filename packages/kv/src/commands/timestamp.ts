@@ -12,10 +12,15 @@ const firstTag = 27 << 3;
 
 /** A copy of an encoded command with a timestamp. Protobuf allows fields to be added at the end. */
 export function withTimestamp(data: Uint8Array, { wallMs, stepMs, isFirst }: Timestamp): Uint8Array {
-  const writer = new BinaryWriter().encoded(data).uint32(timestampTag).uint64(wallMs);
+  const writer = new BinaryWriter().uint32(timestampTag).uint64(wallMs);
   if (stepMs !== 0) writer.uint32(stepTag).int64(stepMs);
   if (isFirst) writer.uint32(firstTag).bool(true);
-  return writer.finish();
+  // A writer would double its memory for the few bytes after a large command.
+  const fields = writer.finish();
+  const stamped = new Uint8Array(data.length + fields.length);
+  stamped.set(data);
+  stamped.set(fields, data.length);
+  return stamped;
 }
 
 /** The timestamp of an encoded command, if it has one. The body is not decoded. */
