@@ -41,3 +41,4 @@ export { type Timestamp, timestampIn, timestampsVersion, withTimestamp } from '.
 export { EngineCopy } from './engine/engine-copy.ts';
 export { fileSystemError, syncDirectory } from './engine/engine-directory.ts';
 export { hasAppliedEntries } from './store-state.ts';
+export { reservedTurnsVersion } from './commands/cluster-version.ts';

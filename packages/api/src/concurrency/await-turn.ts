@@ -23,8 +23,8 @@ export const awaitTurn: Method<WaitingParts> = unary({
     if (!isReadOnlyTransaction(read))
       throw new ApiError('invalid-argument', 'the transaction of AwaitTurn must only read', 'none');
     const turns = transactionTurns.get(member);
-    // A member that has the transaction in its queue has applied the failure, so it need not ask the leader.
-    if (turns?.has(id) !== true) await member.linearize(context);
+    // A member that has applied the transaction's failure need not ask the leader. A reserved place is older than its transaction.
+    if (turns?.hasFailed(id) !== true) await member.linearize(context);
     const deadlineMs = Math.min(context.deadlineMs, member.clock.monotonicMs() + waitMs);
     const waiting = waitingCalls.begin(context);
     await turns?.wait(id, { deadlineMs, signal: waiting.signal });

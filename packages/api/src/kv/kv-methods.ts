@@ -1,4 +1,5 @@
 import { isReadOnlyTransaction, isSerializableTransaction, StoreError } from '@quorate/kv';
+import { reservedTurnsVersion } from '@quorate/kv/internal';
 import {
   type CompactionRequest,
   type CompactionResponse,
@@ -94,8 +95,10 @@ export const kvMethods: readonly Method[] = [
 async function transact(member: Member, request: TxnRequest, context: CallContext): Promise<TxnResponse> {
   if (!isReadOnlyTransaction(request)) {
     member.leases.chooseLeases(request);
-    if (request.turn !== undefined)
+    if (request.turn !== undefined) {
       request.turn.yields = transactionTurns.get(member)?.mustYield(request) ?? false;
+      if (member.clusterVersion.current < reservedTurnsVersion) delete request.turn.nextId;
+    }
     return completeHeader(member, (await execute(member, { $case: 'txn', txn: request }, context)).txn);
   }
   if (!isSerializableTransaction(request)) await (context.batch ?? member).linearize(context);

@@ -32,34 +32,45 @@ export function fitsTurn(attemptMs: number): boolean {
 /** The place of one transaction in the cluster's queue, which a failed commit gives it (decision 0033). */
 export class ClusterTurn implements Disposable {
   readonly #caller: Caller;
-  #id = 0;
+  #id: number;
+  /** Whether the client's previous commit has reserved the place, and this transaction has sent none yet. */
+  #isReserved: boolean;
+  /** The place that the last commit has asked for on behalf of the client's next transaction, or 0. */
+  nextId = 0;
   /** The commits that have failed since it entered the queue, with the one that entered it. 0 outside of the queue. */
   #failures = 0;
 
-  constructor(caller: Caller) {
+  constructor(caller: Caller, reservedId = 0) {
     this.#caller = caller;
+    this.#id = reservedId;
+    this.#isReserved = reservedId !== 0;
   }
 
   get isQueued(): boolean {
-    return this.#failures > 0;
+    return this.#isReserved || this.#failures > 0;
   }
 
   /**
    * Sends a commit with its turn, and resolves to whether it has succeeded. With `wantsTurn`, a failure leaves the transaction in
    * the queue, unless its turn is used up. So one that fails because of writes that take no turns pauses outside of the queue.
+   * With `reserves`, a success in the queue takes a new place at its end.
    */
   async commit(
     wantsTurn: boolean,
     attemptMs: number,
     send: (turn: TxnRequest['turn']) => Promise<boolean>,
+    reserves: boolean,
   ): Promise<boolean> {
-    const { settings, sender } = this.#caller;
+    const { sender } = this.#caller;
     const stays = wantsTurn && this.#failures < attemptsPerTurn && fitsTurn(attemptMs);
+    this.nextId = reserves && stays && this.isQueued ? this.#newId() : 0;
     // Both need cluster version 5.
     if (!sender.order.isChecked || (!this.isQueued && !stays)) return send(undefined);
-    this.#id ||= 1 + Math.floor(settings.random() * 2 ** 52);
+    this.#id ||= this.#newId();
     const holdMs = stays ? holdMsFor(attemptMs) : 0;
-    const succeeded = await send({ id: this.#id, holdMs, yields: false });
+    const turn = { id: this.#id, holdMs, yields: false };
+    const succeeded = await send(this.nextId === 0 ? turn : { ...turn, nextId: this.nextId });
+    this.#isReserved = false;
     this.#failures = stays && !succeeded ? this.#failures + 1 : 0;
     return succeeded;
   }
@@ -106,12 +117,18 @@ export class ClusterTurn implements Disposable {
 
   /** Leaves the queue if the transaction ends without a commit, as when its function throws. */
   [Symbol.dispose](): void {
-    if (!this.isQueued) return;
-    const turn = { id: this.#id, holdMs: 0, yields: false };
-    const request = { compare: [], success: [], failure: [], turn };
-    // It may be sent twice. If it fails, the turn ends with its time.
-    const leave = (): Promise<unknown> =>
-      sendTransaction(this.#caller.root, { request, kind: 'read' }, { timeoutMs: holdMinMs });
-    void Promise.allSettled([inBackground('transact', leave)]);
+    if (this.isQueued) leaveQueue(this.#caller, this.#id);
   }
+
+  #newId(): number {
+    return 1 + Math.floor(this.#caller.settings.random() * 2 ** 52);
+  }
+}
+
+export function leaveQueue({ root }: Caller, id: number): void {
+  const request = { compare: [], success: [], failure: [], turn: { id, holdMs: 0, yields: false } };
+  // It may be sent twice. If it fails, the turn ends with its time.
+  const leave = (): Promise<unknown> =>
+    sendTransaction(root, { request, kind: 'read' }, { timeoutMs: holdMinMs });
+  void Promise.allSettled([inBackground('transact', leave)]);
 }

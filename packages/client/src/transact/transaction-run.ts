@@ -11,10 +11,11 @@ import type { KeyValue } from '../keys/key-value.ts';
 import { toTxnRequest } from '../keys/operation.ts';
 import { sendTransaction } from '../keys/transaction.ts';
 import { isGiven } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, withSubject } from '../quorate-error.ts';
 import { Attempt } from './attempt.ts';
 import { ClusterTurn, fitsTurn } from './cluster-turn.ts';
 import { conflictOf, holds, ownConflict, updateConflict } from './conflicts.ts';
+import { offerHandover, pauseOf, takeHandover } from './handover.ts';
 import { toKeyText } from './key-text.ts';
 import { LocalQueues, type QueueEntry, queueNameOf, slowSuffix } from './local-queues.ts';
 import { type KnownState, SnapshotReader } from './snapshot-reader.ts';
@@ -85,8 +86,13 @@ export class TransactionRun {
 
   async #repeat<Result>(work: (attempt: Attempt) => Result | Promise<Result>): Promise<Result> {
     const { sender, settings } = this.#caller;
-    using turn = new ClusterTurn(this.#caller);
+    const name = this.#update?.entry.names[0];
+    // A single attempt waits for no turn.
+    const handover =
+      name !== undefined && this.#attemptsMax > 1 ? takeHandover(this.#caller, name) : undefined;
+    using turn = new ClusterTurn(this.#caller, handover?.reservedId);
     let state: KnownState | null = null;
+    if (this.#update !== null && turn.isQueued) state = await this.#reachReserved(turn, this.#update);
     for (let number = 1; ; number += 1) {
       sender.pauses.throwIfEnded(this.#call.signal, { outcome: 'none' });
       const isLast = number === this.#attemptsMax;
@@ -96,6 +102,7 @@ export class TransactionRun {
         new SnapshotReader(this.#caller, this.#call, state),
         settings.clock,
       );
+      const version = turn.isQueued ? (state?.entries.values().next().value?.version ?? 0) : null;
       state = null;
       const direct = new DirectWrites(this.#caller.root, attempt.snapshot);
       const made = await this.#inQueue(() => direct.during(() => attempt.run(work)));
@@ -112,8 +119,17 @@ export class TransactionRun {
       const attemptMs = settings.clock.nowMs() - startMs;
       if (mayQueue && (await this.#waitsForOwn(attempt, writes, attemptMs))) continue;
       const wantsTurn = mayQueue && (this.#update !== null || this.#entry?.behind === 0);
-      if (await turn.commit(wantsTurn, attemptMs, (asked) => this.#commit(attempt, writes, asked)))
+      const pause = pauseOf(handover, number);
+      const isQuick = attemptMs <= slowFunctionMs;
+      // This update has followed another at once, and others have written between the two, so the next would conflict too.
+      const reserves = handover !== undefined && handover.version !== version && pause === 0 && isQuick;
+      if (
+        await turn.commit(wantsTurn, attemptMs, (asked) => this.#commit(attempt, writes, asked), reserves)
+      ) {
+        if (name !== undefined && version !== null && isQuick)
+          offerHandover(this.#caller, name, { reservedId: turn.nextId, version: version + 1, pause });
         return result;
+      }
       this.#checkOwnWrites(attempt.reads.changedBy(direct, this.#caller), number);
       await this.#checkGuards();
       // An update that has lost its place would overwrite later ones.
@@ -124,6 +140,15 @@ export class TransactionRun {
           backoffDelayMs(number, conflictBackoff, settings.random),
           this.#call.signal,
         );
+    }
+  }
+
+  /** Takes the place of the update's first read, so its errors name the key too. */
+  async #reachReserved(turn: ClusterTurn, { key }: Update): Promise<KnownState | null> {
+    try {
+      return await turn.reach([toBytes(key)], this.#call, () => this.#keepsWaiting());
+    } catch (error) {
+      throw withSubject(error, { operation: 'values.update', key });
     }
   }
 

@@ -34,6 +34,9 @@ const checkedOrderVersion = 5;
 /** The cluster version from which on a transaction can take a turn, and compare the number of keys in a range. */
 const turnsVersion = 5;
 
+/** The cluster version from which on a commit can reserve a turn for its client's next transaction. */
+export const reservedTurnsVersion = 6;
+
 /** The cluster version from which on each kind of command may be proposed. */
 export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
   put: 1,
@@ -76,9 +79,11 @@ export type CommandEnvelope = {
  */
 export function versionOfCommand(body: CommandBody, { session, author, dateMs }: CommandEnvelope): number {
   if (body.$case === 'alarm' && body.alarm.alarm === AlarmType.STALE) return versionOfKind.reportStale;
+  const transactions = transactionsOf(body);
+  if (transactions.some(({ turn }) => turn?.nextId !== undefined)) return reservedTurnsVersion;
   const own = ownOperationsOf(body);
   if (namesPredecessors(body, session) || own.some(keepsValue)) return checkedOrderVersion;
-  if (transactionsOf(body).some(hasTurnOrCount)) return turnsVersion;
+  if (transactions.some(hasTurnOrCount)) return turnsVersion;
   const isForKeys = body.$case === 'leaseGrant' && body.leaseGrant.forKeys !== undefined;
   if (dateMs !== undefined || isForKeys) return datedLeasesVersion;
   const hasSession = session !== undefined && session !== null;

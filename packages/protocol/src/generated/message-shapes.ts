@@ -303,6 +303,7 @@ export const messageShapes: MessageShapes = {
     {"name":"id","property":"id","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
     {"name":"hold_ms","property":"holdMs","isRepeated":false,"oneof":null,"type":"uint32"},
     {"name":"yields","property":"yields","isRepeated":false,"oneof":null,"type":"bool"},
+    {"name":"next_id","property":"nextId","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint64","js":"number"},
   ],
   "etcdserverpb.TxnResponse": [
     {"name":"header","property":"header","isRepeated":false,"oneof":null,"type":"message","message":"etcdserverpb.ResponseHeader"},

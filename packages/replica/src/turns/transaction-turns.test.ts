@@ -107,3 +107,31 @@ for (const [quickOnes, periods] of [
     assert.deepEqual(await after(0), [4], 'slow ones alone have all the time');
   });
 }
+
+function reserving(id: number, nextId: number) {
+  const txn = transaction(id, ['k'], ['k']);
+  return { ...txn, turn: { ...txn.turn, nextId } };
+}
+
+test('a success reserves a place behind the others, but a failure or a duplicate does not', () => {
+  const { turns, apply } = start();
+  for (const id of [1, 2, 1]) apply(reserving(id, 3));
+  assert.equal(turns.has(3), false);
+  apply(reserving(1, 3), true);
+  assert.deepEqual([turns.isWaiting(2), turns.isWaiting(3)], [false, true]);
+  assert.deepEqual([turns.hasFailed(2), turns.hasFailed(3)], [true, false]);
+  apply(transaction(3, [], [], 0), true);
+  apply(reserving(1, 3), true);
+  assert.equal(turns.has(3), false);
+});
+
+test('a slow function in a reserved place is followed by a cooldown', () => {
+  const { turns, apply } = start();
+  const slow = (id) => transaction(id, ['k'], ['k'], holdMsFor(200));
+  for (const succeeded of [false, true]) apply(reserving(1, 2), succeeded);
+  apply(transaction(3, ['k'], ['k']));
+  apply(slow(2), true);
+  apply(transaction(3, ['k'], ['k']), true);
+  apply(slow(4));
+  assert.equal(turns.isWaiting(4), true);
+});

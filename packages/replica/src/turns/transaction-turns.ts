@@ -24,7 +24,9 @@ type Blocker = {
 
 type Queued = Blocker & {
   readonly id: number;
-  readonly holdMs: number;
+  holdMs: number;
+  /** The client session whose previous commit has reserved this place. Null once the transaction has sent a commit itself. */
+  reservedBy: bigint | null;
   /** The number of its blockers. It has its turn when there is none. */
   earlier: number;
   /** How many runs its turn has had. */
@@ -78,6 +80,11 @@ export class TransactionTurns implements Feature {
     return this.#queue.has(id);
   }
 
+  /** Whether it is in the queue after a failed commit of its own. */
+  hasFailed(id: number): boolean {
+    return this.#queue.get(id)?.reservedBy === null;
+  }
+
   isWaiting(id: number): boolean {
     return (this.#queue.get(id)?.earlier ?? 0) > 0;
   }
@@ -99,15 +106,27 @@ export class TransactionTurns implements Feature {
 
   applied({ results }: AppliedBatch): void {
     for (const { command, outcome } of results) {
+      if (command.body.$case === 'closeSession') this.#dropReserved(command.body.closeSession.id);
       const txn = command.body.$case === 'txn' ? command.body.txn : null;
       if (txn?.turn === undefined || this.#isStopped) continue;
-      const { id, holdMs } = txn.turn;
+      const { id, holdMs, nextId } = txn.turn;
       const hasFailed = outcome.ok && outcome.response.$case === 'txn' && !outcome.response.txn.succeeded;
       const queued = this.#queue.get(id);
-      if (queued === undefined && this.#cooldowns.size > 0) this.#noteUse(new Footprint(txn), holdMs);
+      const isFirstCommit = queued?.reservedBy !== null;
+      if (queued !== undefined && isFirstCommit) {
+        // The place was reserved with the time of another function. A slow one must not escape its cooldown.
+        queued.holdMs = holdMs;
+        queued.reservedBy = null;
+        // Nor may it pass a cooldown for its second run, so a failure enters the queue like any other.
+        if (hasFailed) this.#leave(id);
+      }
+      if (isFirstCommit && this.#cooldowns.size > 0) this.#noteUse(new Footprint(txn), holdMs);
       if (!hasFailed || holdMs === 0) this.#leave(id);
-      else if (queued === undefined) this.#enter(id, new Footprint(txn), holdMs);
+      else if (isFirstCommit) this.#enter(id, new Footprint(txn), holdMs, null);
       else if (queued.earlier === 0) this.#beginTurn(queued);
+      // The duplicate of a commit finds its transaction gone, so it reserves nothing.
+      if (nextId !== undefined && queued !== undefined && outcome.ok && !hasFailed && !this.has(nextId))
+        this.#enter(nextId, new Footprint(txn), holdMs, command.session?.session ?? 0n);
     }
   }
 
@@ -117,16 +136,21 @@ export class TransactionTurns implements Feature {
     for (const { timer } of this.#cooldowns) timer?.cancel();
   }
 
+  #dropReserved(session: bigint): void {
+    for (const { id, reservedBy } of this.#queue.values()) if (reservedBy === session) this.#leave(id);
+  }
+
   #hasRoomFor({ bytes }: Footprint): boolean {
     return this.#queue.size + this.#cooldowns.size < queuedMax && this.#bytes + bytes <= queuedMaxBytes;
   }
 
-  #enter(id: number, footprint: Footprint, holdMs: number): void {
+  #enter(id: number, footprint: Footprint, holdMs: number, reservedBy: bigint | null): void {
     if (!this.#hasRoomFor(footprint)) return;
     const queued: Queued = {
       id,
       footprint,
       holdMs,
+      reservedBy,
       earlier: 0,
       runs: 0,
       isParked: true,

@@ -214,6 +214,7 @@ function versionOfBody(body: Command['body']): number {
     return Math.max(2, ...body.writeBatch.writes.map(({ operation }) => versionOfBody(operation)));
   }
   if (body?.$case === 'txn') {
+    if (body.txn.turn?.nextId !== undefined) return 6;
     if (body.txn.turn !== undefined || body.txn.compare.some(({ count }) => count !== undefined)) return 5;
     const [first] = body.txn.success;
     if (

@@ -971,6 +971,11 @@ export type Turn = {
   holdMs: number;
   /** The transaction fails, whatever its comparisons say. The server sets it. */
   yields: boolean;
+  /**
+   * If a transaction in the queue succeeds, the client's next one enters the queue with this id, the same keys and the same
+   * `hold_ms`. That one also leaves when the client session is closed. The field is ignored below cluster version 6.
+   */
+  nextId?: number | undefined;
 };
 
 export const Turn: MessageCodec<Turn> = {
@@ -978,12 +983,13 @@ export const Turn: MessageCodec<Turn> = {
     if (message.id !== 0) writer.uint32(8).uint64(message.id);
     if (message.holdMs !== 0) writer.uint32(16).uint32(message.holdMs);
     if (message.yields) writer.uint32(24).bool(message.yields);
+    if (message.nextId !== undefined) writer.uint32(32).uint64(message.nextId);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Turn = { id: 0, holdMs: 0, yields: false };
+    const message: Turn = { id: 0, holdMs: 0, yields: false, nextId: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -995,6 +1001,9 @@ export const Turn: MessageCodec<Turn> = {
           break;
         case 24:
           message.yields = reader.bool();
+          break;
+        case 32:
+          message.nextId = reader.uint64Number();
           break;
         default:
           reader.skip(tag);
@@ -1008,6 +1017,7 @@ export const Turn: MessageCodec<Turn> = {
       id: base.id ?? 0,
       holdMs: base.holdMs ?? 0,
       yields: base.yields ?? false,
+      nextId: base.nextId ?? undefined,
     };
   },
   fromPartial: (base) => Turn.create(base),

@@ -651,7 +651,8 @@ export const operationsService = {
     },
     /**
      * Waits for the turn of a transaction that has failed (`etcdserverpb.Turn`), and then reads. The state is at least as new as
-     * that failure. It does not wait for a transaction that is not in the queue.
+     * that failure. It does not wait for a transaction that is not in the queue. For such a one, and for one that has entered by
+     * `next_id`, the read is linearizable.
      */
     awaitTurn: {
       path: '/quorate.v1.Operations/AwaitTurn',
