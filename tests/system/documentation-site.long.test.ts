@@ -60,6 +60,8 @@ test('the documentation is a site whose links lead somewhere, and which needs no
       opentelemetry: '/below/guides/tracing.html#opentelemetry',
       'feature flag': '/below/guides/feature-flags.html#feature-flags-and-configuration',
       'service discovery': '/below/guides/service-discovery.html#service-discovery',
+      'graceful shutdown':
+        '/below/guides/embedded-lifecycle.html#embedded-lifecycle-from-readiness-to-graceful-shutdown',
       transaction: '/below/guides/transactions.html#transactions',
       'leader election': '/below/guides/leader-election.html#leader-election',
     };

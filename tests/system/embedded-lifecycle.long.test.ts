@@ -1,0 +1,57 @@
+/** Follows the guide to the life of an embedded service, with a loopback address for each host. */
+import assert from 'node:assert/strict';
+import { symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { eventually } from './harness/eventually.ts';
+import { freePorts } from './harness/free-ports.ts';
+import { Guide } from './harness/guide.ts';
+import { TemporaryDirectory } from './harness/temporary-directory.ts';
+
+const skip = process.platform !== 'linux' && 'needs several loopback addresses';
+
+test('an embedded service keeps its count while it grows, restarts and shrinks', { skip }, async () => {
+  await using directory = await TemporaryDirectory.create();
+  await using processes = new AsyncDisposableStack();
+  const [client = 0, peer = 0, web = 0] = await freePorts(3);
+  const ports = { 2379: client, 2380: peer, 8080: web };
+  const guide = new Guide('docs/guides/embedded-lifecycle.md', directory.path, ports);
+  await symlink(join(import.meta.dirname, '../../node_modules'), join(directory.path, 'node_modules'));
+  await writeFile(join(directory.path, 'service.mjs'), guide.block('createServer'));
+  const run = (block: string) => guide.succeeds(block.replaceAll('10.0.0.', '127.0.0.').replace('npx ', ''));
+  const urlOf = (name: string) => `http://127.0.0.${'abc'.indexOf(name) + 1}:${web}`;
+  let visits = 0;
+  const visit = async (name: string) => {
+    const count = await eventually(`${name} counts a visit`, async () => {
+      const response = await fetch(urlOf(name));
+      assert.equal(response.status, 200);
+      return Number(await response.text());
+    });
+    assert.ok(count > visits, `${count} follows ${visits}`);
+    visits = count;
+  };
+  const start = async (name: string) => {
+    const service = processes.use(guide.start(`node --conditions=quorate-source service.mjs ${name}`));
+    await service.prints(/ready to serve/);
+    await eventually(`${name} is ready`, async () => assert.ok((await fetch(`${urlOf(name)}/ready`)).ok));
+    await visit(name);
+    return service;
+  };
+
+  await run(guide.block('secret create'));
+  const first = await start('a');
+  await run(guide.block('10.0.0.3'));
+  const others = { b: await start('b'), c: await start('c') };
+
+  await run(guide.block('safe-to-stop'));
+  await first.stop();
+  await first.prints(/a has shut down/);
+  await visit('b');
+  await start('a');
+
+  for (const name of ['c', 'b'] as const) {
+    await run(guide.block('member remove').replace('remove c', `remove ${name}`));
+    await others[name].prints(/Error: .*removed/);
+  }
+  await visit('a');
+});
