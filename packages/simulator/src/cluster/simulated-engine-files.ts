@@ -6,6 +6,8 @@ export function simulatedEngineFiles(fileSystem: MemoryFileSystem, directory: st
   const pathOf = (name: string): string => `${directory}/${name}`;
   return {
     directory,
+    // This disk fills without warning.
+    freeBytes: () => Infinity,
     list: () => fileSystem.listNow(directory),
     open: (name, mode): EngineFile => fileSystem.openNow(pathOf(name), mode),
     rename: async (from, to) => fileSystem.rename(pathOf(from), pathOf(to)),

@@ -2,7 +2,7 @@ import { closeSync, fdatasync, fstatSync, openSync, readdirSync, readSync, write
 import { open, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { canSyncDirectories } from '../engine-directory.ts';
+import { canSyncDirectories, freeBytes } from '../engine-directory.ts';
 import type { EngineFile, EngineFiles } from './engine-files.ts';
 
 const openFlags = { read: 'r', write: 'r+', create: 'wx+' } as const;
@@ -13,6 +13,10 @@ export class DiskFiles implements EngineFiles {
 
   constructor(directory: string) {
     this.directory = directory;
+  }
+
+  freeBytes(): number {
+    return freeBytes(this.directory);
   }
 
   list(): readonly string[] {

@@ -5,6 +5,7 @@
 export interface EngineFiles {
   /** For messages. */
   readonly directory: string;
+  freeBytes(): number;
   list(): readonly string[];
   /** With `create` the file must not exist, and otherwise it must. */
   open(name: string, mode: 'read' | 'write' | 'create'): EngineFile;

@@ -78,3 +78,27 @@ test('a missing or shortened file is damage, and a later format is refused', () 
     writeFileSync(join(directory, 'segments.manifest'), manifest);
     assertEngineError(open, 'newer-format');
   }));
+
+test('a segment that is deleted while the engine is open fails the next sync', () =>
+  withDirectory(async (directory) => {
+    const engine = SegmentEngine.open({ directory });
+    engine.commit(batchOf(1, 10));
+    rmSync(join(directory, '0000000001.segment'));
+    await assert.rejects(engine.close(), /0000000001\.segment is missing/);
+  }));
+
+test('cleaning waits for a view, and a defragmentation leaves the last of the disk to writes', () =>
+  withDirectory(async (directory) => {
+    const files = Object.assign(new DiskFiles(directory), { freeBytes: () => 1_000_000 });
+    const engine = SegmentEngine.openOn(files, null, 16_384);
+    for (let first = 1; first < 9000; first += 100) engine.commit(batchOf(first, 100));
+    engine.commit(batchOf(1, 0, { removedPositions: positions(4001, 5000) }));
+    const [view, before] = [engine.openView(), bytesIn(directory)];
+    while (engine.shrink());
+    assert(bytesIn(directory) < 1.1 * before);
+    view.close();
+    while (engine.shrink());
+    await assert.rejects(engine.defragment(setImmediate), { code: 'disk-full' });
+    await engine.close();
+    assert(bytesIn(directory) < 0.7 * before);
+  }));

@@ -1,7 +1,7 @@
 import { DiskIndexFile } from '../disk-index-file.ts';
 import type { Engine, EngineBatch, EngineView, Fact, PositionedRecord, StoredRecord } from '../engine.ts';
 import { ensureDirectory } from '../engine-directory.ts';
-import { EngineError } from '../engine-error.ts';
+import { diskFull, EngineError } from '../engine-error.ts';
 import type { IndexFile } from '../index-file.ts';
 import { DiskFiles } from './disk-files.ts';
 import type { EngineFiles } from './engine-files.ts';
@@ -19,12 +19,15 @@ const cleanFromRatio = 1.5;
 const movedPerNewByte = 4;
 /** So many smallest segments may be unflushed, which bounds what a start must verify. */
 const unsyncedSegmentsMax = 4;
+/** A defragmentation leaves so much of the disk to the member's writes. */
+const defragmentReserveBytes = 32 * 1024 * 1024;
 
 /** An engine that appends each commit to a file, and finds records by a table in memory. FORMAT.md describes the files. */
 export class SegmentEngine implements Engine {
   readonly isPersistent = true;
   readonly upkeep = 'done';
   readonly indexFile: IndexFile | null;
+  readonly #files: EngineFiles;
   readonly #index = new ItemIndex();
   readonly #log: SegmentLog;
   readonly #cleaner: SegmentCleaner;
@@ -64,6 +67,7 @@ export class SegmentEngine implements Engine {
 
   private constructor(files: EngineFiles, indexFile: IndexFile | null, segmentMinBytes: number) {
     this.indexFile = indexFile;
+    this.#files = files;
     this.#log = new SegmentLog(files, this.#index);
     this.#cleaner = new SegmentCleaner(this.#log, this.#index);
     this.#segmentMinBytes = segmentMinBytes;
@@ -112,7 +116,8 @@ export class SegmentEngine implements Engine {
   }
 
   shrink(): boolean {
-    if (!this.#isWasteful) return false;
+    // The view keeps the next segments too, so to clean them would only take more space.
+    if (!this.#isWasteful || this.#log.waitsForView) return false;
     this.#clean();
     return true;
   }
@@ -126,6 +131,7 @@ export class SegmentEngine implements Engine {
     const older = [...this.#log.segments.values()];
     const { id } = this.#log.beginSegment();
     while (this.#oldestId < id) {
+      if (this.#files.freeBytes() < defragmentReserveBytes) throw diskFull(this.#files.directory);
       this.#clean();
       await rest();
     }

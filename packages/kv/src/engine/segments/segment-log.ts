@@ -49,6 +49,11 @@ export class SegmentLog {
     return this.#retired.reduce((sum, { length }) => sum + length, 0);
   }
 
+  /** Whether a view keeps a file that has been cleaned. */
+  get waitsForView(): boolean {
+    return this.#retired.some(({ views }) => views > 0);
+  }
+
   /** Reads the files. With the mode `read` it changes none, and only `closeFiles` may follow. */
   recover(mode: 'read' | 'write'): void {
     try {
@@ -130,22 +135,17 @@ export class SegmentLog {
   }
 
   #readDurable(hasManifest: boolean, ids: readonly number[], mode: 'read' | 'write'): void {
-    const missing = (name: string): EngineError => {
-      const path = `${this.#files.directory}/${name}`;
-      return new EngineError('damaged', `${path} is missing`, { path });
-    };
-    if (!hasManifest && (ids[0] ?? 1) > 1) throw missing(manifestName);
+    if (!hasManifest && (ids[0] ?? 1) > 1) throw this.#missing(manifestName);
     if (!hasManifest) return;
     const { link, segments } = readManifest(this.#files);
     for (const { id, length } of segments) {
-      if (!ids.includes(id)) throw missing(segmentName(id));
+      if (!ids.includes(id)) throw this.#missing(segmentName(id));
       const segment = this.#add(new Segment(this.#files, id, mode));
-      const end = Math.min(length, segment.file.size());
-      while (segment.length < length) {
-        const commit = segment.commitAt(segment.length, end);
-        const follows = this.length === 0 || commit?.previous === this.#link;
-        this.#accept(segment, (follows ? commit : null) ?? segment.reportDamage(segment.length));
+      for (const commit of segment.commitsUpTo(Math.min(length, segment.file.size()))) {
+        if (this.length > 0 && commit.previous !== this.#link) break;
+        this.#accept(segment, commit);
       }
+      if (segment.length < length) segment.reportDamage(segment.length);
       segment.durableLength = length;
     }
     if (this.length > 0 && this.#link !== link) this.#tail?.reportDamage(this.#tail.length);
@@ -199,6 +199,9 @@ export class SegmentLog {
         if (segment.durableLength < length) await segment.file.sync();
         segment.durableLength = length;
       }
+      // A deleted file can still be written and flushed through its descriptor.
+      const ids = segmentIdsIn(this.#files.list());
+      for (const { id } of segments) if (!ids.includes(id)) throw this.#missing(segmentName(id));
       await writeManifest(this.#files, { link, segments });
     }
     this.#retired = this.#retired.filter((segment) => !removable.includes(segment));
@@ -206,6 +209,11 @@ export class SegmentLog {
     for (const { id } of removable) await this.#files.remove(segmentName(id));
     // A later process may use these names again.
     if (removable.length > 0) await this.#files.syncDirectory();
+  }
+
+  #missing(name: string): EngineError {
+    const path = `${this.#files.directory}/${name}`;
+    return new EngineError('damaged', `${path} is missing`, { path });
   }
 
   #toEngineError(error: unknown): EngineError {

@@ -11,6 +11,8 @@ import {
 } from './commit-format.ts';
 import type { EngineFile, EngineFiles } from './engine-files.ts';
 
+const readAheadBytes = 32 * 1024;
+
 export function segmentName(id: number): string {
   return `${String(id).padStart(10, '0')}.segment`;
 }
@@ -58,6 +60,20 @@ export class Segment {
     };
     const commit = offset < end ? (read() ?? read()) : null;
     return commit !== null && offset + commit.length <= end ? commit : null;
+  }
+
+  /** The commits from the start, up to `end` or the first that is not sound. Small ones are read together. */
+  *commitsUpTo(end: number): Generator<Commit> {
+    let ahead: Uint8Array = new Uint8Array(0);
+    for (let offset = 0; offset < end; ) {
+      if (ahead.length < Math.max(headBytes, tableLengthIn(ahead)))
+        ahead = this.bytesAt(offset, Math.min(readAheadBytes, end - offset));
+      const commit = decodeCommit(ahead.subarray(0, tableLengthIn(ahead))) ?? this.commitAt(offset, end);
+      if (commit === null || offset + commit.length > end) return;
+      yield commit;
+      offset += commit.length;
+      ahead = ahead.subarray(commit.length);
+    }
   }
 
   /** Throws an EngineError. */
