@@ -40,5 +40,5 @@ export { termStartIn } from './commands/command.ts';
 export { type Timestamp, timestampIn, timestampsVersion, withTimestamp } from './commands/timestamp.ts';
 export { EngineCopy } from './engine/engine-copy.ts';
 export { fileSystemError, syncDirectory } from './engine/engine-directory.ts';
-export { hasAppliedEntries } from './store-state.ts';
+export { appliedIndexIn } from './store-state.ts';
 export { reservedTurnsVersion } from './commands/cluster-version.ts';

@@ -109,11 +109,11 @@ export function decodeState(facts: readonly Fact[]): StoreState {
   };
 }
 
-/** Whether an engine has more than the state of a new store. Throws an EngineError. */
-export function hasAppliedEntries(engine: Engine): boolean {
+/** The index of the last entry that an engine has. Throws an EngineError. */
+export function appliedIndexIn(engine: Engine): number {
   const view = engine.openView();
   try {
-    return decodeState(view.facts()).appliedIndex > 0;
+    return decodeState(view.facts()).appliedIndex;
   } finally {
     view.close();
   }

@@ -37,3 +37,26 @@ test('the engine changes to segments and back, also after a change that was inte
     );
   }
 });
+
+test('of several copies in a directory, the one with the most entries is kept', async (context) => {
+  for (const counts of [
+    { sqlite: 9, lmdb: 2, segments: 5 },
+    { sqlite: 2, lmdb: 9, segments: 0 },
+    { sqlite: 2, lmdb: 5, segments: 9 },
+  ]) {
+    const directory = await mkdtemp(join(tmpdir(), 'quorate-change-engine-'));
+    context.after(() => rm(directory, { recursive: true }));
+    const put = PutRequest.create({ key: Uint8Array.of(1) });
+    const data = encodeCommand({ requestId: undefined, body: { $case: 'put', put } });
+    for (const engine of ['sqlite', 'lmdb', 'segments'] as const) {
+      const store = Store.open(await openEngine(engine, directory));
+      for (let index = 1; index <= counts[engine]; index++) store.apply([{ index, term: 1, data }]);
+      await store.close();
+    }
+    await changeEngine('segments', directory, silentLogger);
+    const store = Store.open(await openEngine('segments', directory));
+    assert.equal(store.appliedIndex, 9);
+    await store.close();
+    assert.doesNotMatch((await readdir(directory)).join(), /sqlite|mdb|discard/);
+  }
+});

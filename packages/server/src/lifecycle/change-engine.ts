@@ -2,7 +2,7 @@ import { readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { type Engine, EngineError } from '@quorate/kv';
-import { EngineCopy, fileSystemError, hasAppliedEntries, syncDirectory } from '@quorate/kv/internal';
+import { appliedIndexIn, EngineCopy, fileSystemError, syncDirectory } from '@quorate/kv/internal';
 import type { Logger } from '@quorate/replica';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { ServerError } from '../server-error.ts';
@@ -34,9 +34,13 @@ export async function changeEngine(
       (each) =>
         (each === 'segments') !== (wanted === 'segments') && names.some((name) => filesOf[each].test(name)),
     );
+    const indexIn = async (name: StoredEngine): Promise<number> =>
+      withEngine(name, directory, async (engine) => appliedIndexIn(engine));
+    // A release without `segments`, or a change between the other engines, leaves an older copy behind.
     for (const source of sources) {
-      if (await withEngine(wanted, directory, async (engine) => hasAppliedEntries(engine))) return;
-      await move(source, wanted, directory, logger);
+      if ((await indexIn(source)) > (await indexIn(wanted))) await move(source, wanted, directory, logger);
+      else await writeFile(join(directory, `discard-${source}`), '');
+      await discardMarked(directory);
     }
   } catch (error) {
     throw error instanceof EngineError || error instanceof ServerError
@@ -55,10 +59,12 @@ async function move(from: StoredEngine, to: StoredEngine, directory: string, log
   await removeFiles(to, directory);
   await withEngine(from, directory, async (source) =>
     withEngine(to, directory, async (target) => copy(source, target, logger)),
-  );
+  ).catch(async (error: unknown) => {
+    await discardMarked(directory);
+    throw error;
+  });
   syncDirectory(directory);
   await rename(join(directory, `discard-${to}`), join(directory, `discard-${from}`));
-  await discardMarked(directory);
   logger.info({ from, to }, `has changed the engine to ${to}`);
 }
 

@@ -103,9 +103,10 @@ async function readStored(
   if (snapshot !== null && snapshot.header.description.index >= removedIndex)
     return lineageInSnapshot(snapshot.content());
   const file = join(path, 'state', 'store.sqlite');
-  const hasSegments = existsSync(join(path, 'state', 'segments.manifest'));
-  if (!hasSegments && !existsSync(file))
-    throw new Error('it has no snapshot, and no database of the engine sqlite');
+  const has = (name: string): boolean => existsSync(join(path, 'state', name));
+  const hasSegments = has('segments.manifest') && !has('discard-segments');
+  if (!hasSegments && (!existsSync(file) || has('discard-sqlite')))
+    throw new Error('it has no snapshot, and no database of the engine sqlite or segments');
   const stored = await (hasSegments ? lineageInSegments(join(path, 'state')) : lineageInSqlite(file));
   if (stored.appliedIndex < removedIndex) throw new Error('its state machine is older than its log');
   return stored;
