@@ -159,7 +159,7 @@ const badInput: readonly [string, Given, string][] = [
   [
     'a word that is none of the choices',
     { flags: ['--engine', 'rocksdb'] },
-    '--engine: "rocksdb" is none of sqlite, lmdb, memory',
+    '--engine: "rocksdb" is none of sqlite, lmdb, memory, segments',
   ],
   [
     'a URL with TLS, and no certificate',
