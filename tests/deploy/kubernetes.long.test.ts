@@ -158,7 +158,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     });
   }
 
-  test('founds a cluster of three members', async () => {
+  test('bootstraps a cluster of three members', async () => {
     await plane.kubectl('apply', '-k', join(manifests, 'base'));
     await members(3);
     writer = new BackgroundWriter(client, 'load');

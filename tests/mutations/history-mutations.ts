@@ -58,7 +58,7 @@ export const historyMutations: readonly Mutation[] = [
     fault: 'a damaged member sets its data aside, and joins a cluster of another history',
     edits: [
       {
-        file: 'packages/replica/src/membership/find-place.ts',
+        file: 'packages/replica/src/membership/decide-start.ts',
         find: 'findOtherHistory(running, former)',
         replace: 'findOtherHistory(running, null)',
       },
@@ -79,7 +79,7 @@ export const historyMutations: readonly Mutation[] = [
   },
   {
     name: 'publication-only-in-greeting',
-    fault: 'an empty founder votes for a lagging peer that accepted it before it had applied its log',
+    fault: 'an empty initial member votes for a lagging peer that accepted it before it had applied its log',
     edits: [
       {
         file: `${identity}/rollback-guard.ts`,

@@ -196,7 +196,7 @@ export const operationsMutations: readonly Mutation[] = [
   },
   {
     name: 'lost-data-unnoticed',
-    fault: 'a founding member that lost its data speaks to peers that know that it has run before',
+    fault: 'an initial member that lost its data speaks to peers that know that it has run before',
     edits: [
       {
         file: `${server}/network/peer/greeting.ts`,
@@ -208,7 +208,7 @@ export const operationsMutations: readonly Mutation[] = [
   },
   {
     name: 'lost-data-forgotten',
-    fault: 'a founding member takes itself for published before anybody has accepted it',
+    fault: 'an initial member takes itself for published before anybody has accepted it',
     edits: [
       {
         file: 'packages/api/src/cluster/mark-published.ts',

@@ -56,7 +56,7 @@ test('the error for an unknown flag suggests a similar one', async () => {
   assert.equal(stderr.trim().split('\n').length, 1, stderr);
 });
 
-test('members with the same configuration cannot found a new cluster each', async () => {
+test('members with the same configuration cannot bootstrap a new cluster each', async () => {
   const { code, stderr } = await quorate([
     'serve',
     '--initial-cluster-state=auto',

@@ -17,7 +17,7 @@ async function damageLog(dataDir: string): Promise<void> {
   }
 }
 
-test('with a secret, the same options found a cluster, replace a member, and add one', async (context) => {
+test('with a secret, the same options bootstrap a cluster, replace a member, and add one', async (context) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-return-'));
   const running = new Map<string, EmbeddedMember>();
   context.after(async () => {

@@ -21,7 +21,7 @@ test('a member that lost its disk can return only as a new member', async () => 
   const { code, stderr } = await quorate(['serve', ...wiped.plan.args, '--initial-cluster-state=existing']);
   assert.equal(code, 1);
   assert.match(stderr, /has run before, and its data is not in this data directory.*quorate member remove/);
-  // The member starts as a founder of the cluster, but the others know that it has run before.
+  // The member starts as an initial member of the cluster, but the others know that it has run before.
   for (const _ of [1, 2]) {
     wiped.start();
     assert.equal(await wiped.ended(), 6);

@@ -15,7 +15,7 @@ import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { requestTimeoutMs } from './harness/test-cluster.ts';
 
 const isShort = process.env['QUORATE_TEST_SHORT'] === '1';
-const founders = [1, 2, 3];
+const initialMembers = [1, 2, 3];
 const hostOf = (number: number): string => `127.0.0.${number}`;
 
 /** Each host is an address of loopback and a directory. Each test continues with the cluster of the one before, under load. */
@@ -33,7 +33,7 @@ describe('the cluster of the guide', { skip: process.platform !== 'linux' }, () 
     port = await freePortRange(2);
     guide = new Guide('docs/operating/running.md', path, { 2379: port, 2380: port + 1 });
     guide.useEndpoint(`${hostOf(1)}:${port}`);
-    for (const name of ['backups', ...[...founders, 4, 5].map(hostOf)]) await mkdir(join(path, name));
+    for (const name of ['backups', ...[...initialMembers, 4, 5].map(hostOf)]) await mkdir(join(path, name));
   });
   after(async () => parts.disposeAsync());
 
@@ -59,7 +59,7 @@ describe('the cluster of the guide', { skip: process.platform !== 'linux' }, () 
       directory === null
         ? {}
         : { cert: join(path, directory, 'app.crt'), key: join(path, directory, 'app.key') };
-    const endpoints = founders.map((number) => `${hostOf(number)}:${port}`);
+    const endpoints = initialMembers.map((number) => `${hostOf(number)}:${port}`);
     const tls = { ca: join(path, 'certs/ca.crt'), ...own };
     return parts.use(new QuorateClient({ endpoints, tls, timeoutMs: requestTimeoutMs }));
   }
@@ -87,10 +87,10 @@ describe('the cluster of the guide', { skip: process.platform !== 'linux' }, () 
     await settled(old?.id);
   }
 
-  test('is founded and backed up with five commands', async () => {
+  test('is bootstrapped and backed up with five commands', async () => {
     const scp = 'scp() { cp "$1" "$2" "$3" "${4%:}"; }';
     await guide.succeeds(`${scp}\n${localized(guide.block('secret create'))}\n${certify}`);
-    for (const number of founders) serve(number);
+    for (const number of initialMembers) serve(number);
     client = connect('certs');
     writer = new BackgroundWriter(client, 'load', 1);
     await settled();
@@ -113,7 +113,7 @@ describe('the cluster of the guide', { skip: process.platform !== 'linux' }, () 
   });
 
   test('takes back each member whose disk was wiped', async () => {
-    for (const number of isShort ? [1] : founders)
+    for (const number of isShort ? [1] : initialMembers)
       await returnsAfter(number, () => rm(dataOf(number), { recursive: true }));
   });
 
@@ -159,7 +159,7 @@ describe('the cluster of the guide', { skip: process.platform !== 'linux' }, () 
     running.clear();
     const restore = new Guide('docs/operating/restore.md', path, { 2380: port + 1 }).block('a.example');
     await guide.succeeds(`cd ${hostOf(1)}\n${localized(restore)} --data-dir data`);
-    for (const number of founders) serve(number);
+    for (const number of initialMembers) serve(number);
     for (const member of running.values()) await member.prints(/ready to serve/);
     writer.assertContained(await content(''));
     assert.ok((await connect('certs').put('first', 'write')).revision > revision + 1_000_000);
@@ -170,8 +170,8 @@ describe('the cluster of the guide', { skip: process.platform !== 'linux' }, () 
     // The program faketime would leave its child behind when it is killed.
     const library = (await guide.succeeds('faketime -m -f +0 printenv LD_PRELOAD')).trim();
     const later = `LD_PRELOAD='${library}' FAKETIME=+731d FAKETIME_DONT_FAKE_MONOTONIC=1`;
-    for (const number of founders) serve(number, later);
-    for (const number of founders) await running.get(number)?.prints(/ready to serve/);
+    for (const number of initialMembers) serve(number, later);
+    for (const number of initialMembers) await running.get(number)?.prints(/ready to serve/);
     writer.assertContained(await content(later));
   });
 

@@ -26,11 +26,11 @@ test('a client follows a recovery at a member that has joined afterwards', async
     return member;
   };
   const openBoth = async () => Promise.all([open('a', []), open('b', [`https://${endpoint}`])]);
-  const founders = await openBoth();
+  const initialMembers = await openBoth();
   const tls = secretClientTls('app', () => secrets);
   await using client = new QuorateClient({ endpoints: [endpoint], tls });
   await eventually('the key is written', async () => client.put('kept', 'yes'));
-  for (const member of founders) await member.close();
+  for (const member of initialMembers) await member.close();
 
   await rm(join(directory, 'b'), { recursive: true });
   const recovery = ['recover', '--force-new-cluster', '--yes', `--data-dir=${join(directory, 'a')}`];

@@ -9,7 +9,7 @@ import { MemberProcess } from './harness/member-process.ts';
 import { runMember } from './harness/new-member.ts';
 import { patientElectionTimeoutMs, TestCluster } from './harness/test-cluster.ts';
 
-/** The same members, which find out by themselves whether they found the cluster or join it. */
+/** The same members, which find out by themselves whether they bootstrap the cluster or join it. */
 function selfAdmitted(cluster: TestCluster, member: MemberProcess): MemberProcess {
   return new MemberProcess({
     ...member.plan,
@@ -20,8 +20,8 @@ function selfAdmitted(cluster: TestCluster, member: MemberProcess): MemberProces
 
 test('members join by themselves, and again when they have lost their data or were removed', async () => {
   await using cluster = await TestCluster.prepare({ secure: false });
-  const founders = cluster.members.map((member) => selfAdmitted(cluster, member));
-  const [, second, third] = founders;
+  const initialMembers = cluster.members.map((member) => selfAdmitted(cluster, member));
+  const [, second, third] = initialMembers;
   assert(second !== undefined && third !== undefined);
   const [clientPort = 0, peerPort = 0] = await freePorts(2);
   const peerUrl = `http://127.0.0.1:${peerPort}`;
@@ -37,7 +37,7 @@ test('members join by themselves, and again when they have lost their data or we
     ],
     environment: cluster.environment(),
   });
-  const all = [...founders, fourth];
+  const all = [...initialMembers, fourth];
 
   /** Waits until all four vote and have started, and returns their ids by name. */
   const voters = async (): Promise<ReadonlyMap<string, bigint>> =>
@@ -47,13 +47,13 @@ test('members join by themselves, and again when they have lost their data or we
         members.map(({ name, isLearner }) => `${name} ${isLearner}`).sort(),
         all.map(({ name }) => `${name} false`),
       );
-      // A founding member is listed as a voter before its first start. Until then, the cluster cannot spare another one.
+      // An initial member is listed as a voter before its first start. Until then, the cluster cannot spare another one.
       for (const { name, clientUrls } of members) assert(clientUrls.length > 0, `${name} has not started`);
       return new Map(members.map(({ name, id }) => [name, id]));
     });
 
   try {
-    // The fourth waits for the others to found the cluster, and they wait for each other.
+    // The fourth waits for the others to bootstrap the cluster, and they wait for each other.
     for (const member of all.toReversed()) member.start();
     const first = await voters();
     const writer = new BackgroundWriter(cluster.client, 'load');
@@ -89,29 +89,29 @@ test('members join by themselves, and again when they have lost their data or we
   }
 });
 
-test('two founding members without their data found no second cluster beside the third', async () => {
+test('two initial members without their data found no second cluster beside the third', async () => {
   // After a restart, the engine memory must read who has run from the log.
   await using cluster = await TestCluster.prepare({ secure: false, flags: ['--engine=memory'] });
-  const founders = cluster.members.map((member) => selfAdmitted(cluster, member));
-  const [first, ...others] = founders;
+  const initialMembers = cluster.members.map((member) => selfAdmitted(cluster, member));
+  const [first, ...others] = initialMembers;
   assert(first !== undefined);
   try {
-    for (const member of founders) member.start();
+    for (const member of initialMembers) member.start();
     await eventually('the cluster serves', async () => cluster.client.put('kept', 'yes'));
     await eventually('the first member has it', async () => {
       assert.equal(await cluster.readLocally(first, 'kept'), 'yes');
     });
     await eventually('all say that they serve', async () => {
-      for (const member of founders) assert.match(member.output(), /ready to serve client requests/);
+      for (const member of initialMembers) assert.match(member.output(), /ready to serve client requests/);
     });
 
-    await Promise.all(founders.map((member) => member.kill()));
+    await Promise.all(initialMembers.map((member) => member.kill()));
     for (const member of others) {
       await rm(member.plan.dataDirectory, { recursive: true });
       member.start();
     }
     await eventually('the others wait', async () => {
-      for (const member of others) assert.match(member.output(), /waiting for the founding members/);
+      for (const member of others) assert.match(member.output(), /waiting for the initial members/);
     });
     first.start();
     await eventually('the others know that a cluster exists', async () => {
@@ -119,11 +119,11 @@ test('two founding members without their data found no second cluster beside the
         assert.match(member.output(), /cannot add this member yet|has data, and has not read all of it yet/);
       }
     });
-    for (const member of founders) {
+    for (const member of initialMembers) {
       const starts = member.output().match(/ready to serve client requests/g) ?? [];
       assert.equal(starts.length, 1, `${member.name} serves again`);
     }
   } finally {
-    await Promise.all(founders.map((member) => member.kill()));
+    await Promise.all(initialMembers.map((member) => member.kill()));
   }
 });

@@ -79,9 +79,9 @@ test('undo a mistake', async () => {
   await inOtherHistories(guide, `127.0.0.1:${base}`, urls, here(fromBackup));
 });
 
-/** The cluster is founded again, with the same id. A client stays with one history, so each gets a new one. */
+/** The cluster is bootstrapped again, with the same id. A client stays with one history, so each gets a new one. */
 async function inOtherHistories(guide: Guide, endpoints: string, urls: string, fromBackup: string) {
-  await using founded = guide.start(`quorate serve --data-dir again ${urls}`);
+  await using bootstrapped = guide.start(`quorate serve --data-dir again ${urls}`);
   await using second = new QuorateClient({ endpoints, timeoutMs: 120_000 });
   await eventually('the member serves', () => second.count({ prefix: '' }));
   assert.match((await guide.run(fromBackup.replace('--to 6', '--to "10m ago"'))).stderr, /only at 1/);
@@ -90,7 +90,7 @@ async function inOtherHistories(guide: Guide, endpoints: string, urls: string, f
   assert.match((await guide.run(fromBackup)).stderr, /the backup contradicts the cluster: other/);
 
   // The revision of a cluster that is named is not this cluster's, though this has one of that number.
-  await founded[Symbol.asyncDispose]();
+  await bootstrapped[Symbol.asyncDispose]();
   await using _third = guide.start(`quorate serve --data-dir third ${urls}`);
   await using client = new QuorateClient({ endpoints, timeoutMs: 120_000 });
   await eventually('the member serves', () => client.count({ prefix: '' }));

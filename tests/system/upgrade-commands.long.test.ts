@@ -26,8 +26,10 @@ for (const { commit, version } of earlierReleases) {
       body: { $case: 'raiseVersion', raiseVersion: { version, isNilext: false } },
       session: undefined,
     } as const;
-    const founding = version >= firstRaisedVersion ? [raise] : [];
-    const history = fc.array(known, { maxLength: 60, size: 'max' }).map((drawn) => [...founding, ...drawn]);
+    const atBootstrap = version >= firstRaisedVersion ? [raise] : [];
+    const history = fc
+      .array(known, { maxLength: 60, size: 'max' })
+      .map((drawn) => [...atBootstrap, ...drawn]);
     fc.assert(
       fc.property(history, (commands) => assert.deepEqual(run(current, commands), run(old, commands))),
       { numRuns, endOnFailure: true },

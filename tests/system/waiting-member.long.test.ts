@@ -7,7 +7,7 @@ import { eventually } from './harness/eventually.ts';
 import { MemberProcess } from './harness/member-process.ts';
 import { TestCluster } from './harness/test-cluster.ts';
 
-test('members with different secrets say so, and found their cluster when that is corrected', async () => {
+test('members with different secrets say so, and bootstrap their cluster when that is corrected', async () => {
   await using cluster = await TestCluster.prepare({ members: 2, secure: false });
   const secretOf = (name: string): string => join(cluster.directory, `${name}.secret`);
   for (const { name, plan } of cluster.members) {

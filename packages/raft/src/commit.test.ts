@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { configuration, foundingLog, memberId, restoredLog } from './testing/builders.ts';
+import { configuration, bootstrapLog, memberId, restoredLog } from './testing/builders.ts';
 import { SoloMember } from './testing/solo-member.ts';
 
 test('an entry is committed when a majority has it on disk, the leader like anyone else', () => {
@@ -39,7 +39,7 @@ test('a joint configuration commits with both majorities, in whatever order they
     [2, 4],
     [4, 2],
   ] as const) {
-    const member = new SoloMember(restoredLog(foundingLog(joint)));
+    const member = new SoloMember(restoredLog(bootstrapLog(joint)));
     member.lead();
     member.acknowledge(first, 2);
     member.acknowledge(first + 1, 2);
@@ -51,7 +51,7 @@ test('a joint configuration commits with both majorities, in whatever order they
 
 test('learners do not count', () => {
   const group = configuration({ voters: [1, 2, 3], learners: [4, 5] });
-  const member = new SoloMember(restoredLog(foundingLog(group)));
+  const member = new SoloMember(restoredLog(bootstrapLog(group)));
   member.lead();
   member.acknowledge(4, 2);
   member.acknowledge(5, 2);

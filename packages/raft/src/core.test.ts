@@ -8,7 +8,7 @@ import { cloneState } from './state.ts';
 import {
   bytesOf,
   configuration,
-  foundingLog,
+  bootstrapLog,
   index,
   memberId,
   restoredLog,
@@ -20,7 +20,7 @@ const options = defaultRaftOptions({
   electionTimeoutMs: 1000,
   random: (bound) => bound >> 1,
 });
-const restored = restoredLog(foundingLog(configuration({ voters: [1, 2, 3] })));
+const restored = restoredLog(bootstrapLog(configuration({ voters: [1, 2, 3] })));
 
 /** The inputs of n1 during an election, two commands, a read and a transfer. */
 const life: readonly Input[] = [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isElectable } from './election.ts';
-import { configuration, foundingLog, index, memberId, restoredLog, term } from './testing/builders.ts';
+import { configuration, bootstrapLog, index, memberId, restoredLog, term } from './testing/builders.ts';
 import { SoloMember } from './testing/solo-member.ts';
 
 describe('a campaign', () => {
@@ -15,7 +15,7 @@ describe('a campaign', () => {
 
   test('asks voters only, and asks learners nothing', () => {
     const group = configuration({ voters: [1, 2, 3], learners: [4] });
-    const member = new SoloMember(restoredLog(foundingLog(group)));
+    const member = new SoloMember(restoredLog(bootstrapLog(group)));
     member.give({ type: 'campaign' });
     assert.deepEqual(
       member.sent.map((message) => [message.type, message.to]),
@@ -28,7 +28,7 @@ describe('a campaign', () => {
 
   test('is not started by learners', () => {
     const group = configuration({ voters: [2, 3], learners: [1] });
-    const member = new SoloMember(restoredLog(foundingLog(group)));
+    const member = new SoloMember(restoredLog(bootstrapLog(group)));
     member.give({ type: 'campaign' });
     member.tick(30);
     assert.equal(member.core.role, 'follower');
@@ -39,7 +39,7 @@ describe('a campaign', () => {
     const without = configuration({ voters: [2, 3] });
     const member = new SoloMember(
       restoredLog([
-        ...foundingLog(joint),
+        ...bootstrapLog(joint),
         { kind: 'configuration', term: term(1), index: index(2), configuration: without },
       ]),
     );
@@ -82,7 +82,7 @@ describe('a campaign', () => {
       [2, 4],
       [4, 2],
     ] as const) {
-      const member = new SoloMember(restoredLog(foundingLog(joint)), { preVote: false });
+      const member = new SoloMember(restoredLog(bootstrapLog(joint)), { preVote: false });
       member.give({ type: 'campaign' });
       member.persist();
       for (const voter of [first, first + 1]) {

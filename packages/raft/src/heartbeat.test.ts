@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { configuration, foundingLog, index, memberId, restoredLog, term } from './testing/builders.ts';
+import { configuration, bootstrapLog, index, memberId, restoredLog, term } from './testing/builders.ts';
 import { SoloMember } from './testing/solo-member.ts';
 
 describe('a heartbeat', () => {
@@ -80,7 +80,7 @@ describe('check-quorum (dissertation, section 6.2)', () => {
 
   test('needs both majorities of a joint configuration (section 6)', () => {
     const joint = configuration({ voters: [1, 4, 5], outgoing: [1, 2, 3] });
-    const member = new SoloMember(restoredLog(foundingLog(joint)));
+    const member = new SoloMember(restoredLog(bootstrapLog(joint)));
     member.leadUnopposed();
     member.tick(10);
     member.answerHeartbeat(2, 1);

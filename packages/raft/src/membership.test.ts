@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { afterJointPhase, mayFollow } from './membership.ts';
-import { configuration, foundingLog, index, memberId, memberIds, restoredLog } from './testing/builders.ts';
+import { configuration, bootstrapLog, index, memberId, memberIds, restoredLog } from './testing/builders.ts';
 import { SoloMember } from './testing/solo-member.ts';
 
 describe('a change of membership (section 6)', () => {
@@ -43,8 +43,8 @@ describe('a change of membership (section 6)', () => {
   });
 
   test("waits until an entry of the leader's term is committed, because another leader may remove an earlier change", () => {
-    const founders = configuration({ voters: [1, 2, 3] });
-    const member = new SoloMember({ ...restoredLog(foundingLog(founders)), applied: index(1) });
+    const initialMembers = configuration({ voters: [1, 2, 3] });
+    const member = new SoloMember({ ...restoredLog(bootstrapLog(initialMembers)), applied: index(1) });
     member.lead();
     assert.equal(member.core.commit, 1);
     const larger = configuration({ voters: [1, 2, 3, 4] });

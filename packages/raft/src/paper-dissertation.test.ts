@@ -80,7 +80,7 @@ describe('6.4, read-only queries', () => {
   });
 
   test('6.4: a new leader serves no read before it has committed an entry of its own term', () => {
-    const cluster = new TestCluster({ founders: three });
+    const cluster = new TestCluster({ initialMembers: three });
     cluster.step(cluster.member(1), { type: 'campaign' });
     while (cluster.leader() === undefined) {
       cluster.deliver(0);
@@ -101,7 +101,10 @@ describe('6.4, read-only queries', () => {
   });
 
   test('6.4.1: a deposed leader serves no read by its lease, either', () => {
-    const cluster = new TestCluster({ founders: three, options: { reads: 'lease', leaseDriftPercent: 0 } });
+    const cluster = new TestCluster({
+      initialMembers: three,
+      options: { reads: 'lease', leaseDriftPercent: 0 },
+    });
     cluster.run(30);
     const old = cluster.leader();
     assert(old !== undefined);
@@ -152,7 +155,7 @@ describe('9.6, preventing disruptions when a server rejoins the cluster', () => 
 
 describe('10.2.1, writing to the leader’s disk in parallel', () => {
   test('10.2.1: followers have the entry, and it is committed, before the leader’s disk has it', () => {
-    const cluster = new TestCluster({ founders: three, automatic: false });
+    const cluster = new TestCluster({ initialMembers: three, automatic: false });
     cluster.step(cluster.member(1), { type: 'campaign' });
     cluster.rest();
     cluster.propose(cluster.member(1), 'x');
@@ -166,7 +169,7 @@ describe('10.2.1, writing to the leader’s disk in parallel', () => {
 });
 
 function elected(options: Partial<RaftOptions> = {}): TestCluster {
-  const cluster = new TestCluster({ founders: three, options });
+  const cluster = new TestCluster({ initialMembers: three, options });
   cluster.step(cluster.member(1), { type: 'campaign' });
   cluster.settle();
   assert.equal(cluster.leader()?.id, memberId(1));

@@ -109,7 +109,7 @@ describe('5.2, leader election', () => {
   });
 
   test('5.2: a vote survives a crash', () => {
-    const cluster = new TestCluster({ founders: three, options: { preVote: false } });
+    const cluster = new TestCluster({ initialMembers: three, options: { preVote: false } });
     cluster.step(cluster.member(1), { type: 'campaign' });
     cluster.settle();
     const voter = cluster.member(2);
@@ -144,7 +144,7 @@ describe('5.2, leader election', () => {
   test('5.2: after a split vote a leader is elected, in whatever order the members time out', () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const random = seededRandom(seed);
-      const cluster = new TestCluster({ founders: five, random, options: { preVote: seed % 2 === 0 } });
+      const cluster = new TestCluster({ initialMembers: five, random, options: { preVote: seed % 2 === 0 } });
       cluster.run(100);
       assert(cluster.leader() !== undefined, `seed ${seed}`);
     }
@@ -215,7 +215,7 @@ describe('5.3, log replication', () => {
     for (const [name, terms] of Object.entries(followers)) {
       for (const preset of ['vanilla', 'pipelined'] as const) {
         const cluster = new TestCluster({
-          founders: three,
+          initialMembers: three,
           term: 7,
           logs: { 1: leaderTerms, 2: leaderTerms, 3: terms },
           options: { replication: replicationPreset(preset) },
@@ -230,7 +230,7 @@ describe('5.3, log replication', () => {
   test('5.3: one rejection is enough for each conflicting term', () => {
     const terms = (count: number, term: number): number[] => Array.from({ length: count }, () => term);
     const cluster = new TestCluster({
-      founders: three,
+      initialMembers: three,
       term: 9,
       logs: {
         1: [...terms(50, 1), ...terms(50, 5), ...terms(50, 8)],
@@ -346,7 +346,7 @@ describe('5.5, follower and candidate crashes', () => {
   });
 
   test('5.5: a member that crashed between writing and answering has the entry after its restart', () => {
-    const cluster = new TestCluster({ founders: three, automatic: false });
+    const cluster = new TestCluster({ initialMembers: three, automatic: false });
     cluster.step(cluster.member(1), { type: 'campaign' });
     cluster.rest();
     cluster.propose(cluster.member(1), 'x');
@@ -385,8 +385,8 @@ describe('5.6, timing and availability', () => {
 });
 
 /** n1 leads, and its no-op is committed everywhere. */
-function elected(founders: { readonly voters: readonly number[] }): TestCluster {
-  const cluster = new TestCluster({ founders });
+function elected(initialMembers: { readonly voters: readonly number[] }): TestCluster {
+  const cluster = new TestCluster({ initialMembers });
   cluster.step(cluster.member(1), { type: 'campaign' });
   cluster.settle();
   assert.equal(cluster.leader()?.id, memberId(1));

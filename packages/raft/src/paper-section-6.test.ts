@@ -10,7 +10,7 @@ const joint = { voters: [1, 4, 5], outgoing: [1, 2, 3] };
 
 describe('6, cluster membership changes', () => {
   test('6: a joint configuration decides by both majorities: neither half elects or commits alone', () => {
-    const cluster = new TestCluster({ founders: joint });
+    const cluster = new TestCluster({ initialMembers: joint });
     cluster.partition([1, 2, 3], [4, 5]);
     cluster.step(cluster.member(2), { type: 'campaign' });
     cluster.settle();
@@ -77,7 +77,7 @@ describe('6, cluster membership changes', () => {
   });
 
   test('6: new servers catch up as non-voting members before they vote', () => {
-    const cluster = new TestCluster({ founders: three, spares: [4] });
+    const cluster = new TestCluster({ initialMembers: three, spares: [4] });
     cluster.step(cluster.member(1), { type: 'campaign' });
     cluster.settle();
     change(cluster, { ...three, learners: [4] });
@@ -102,7 +102,7 @@ describe('6, cluster membership changes', () => {
 
   test('6: a removed server cannot depose the leader', () => {
     for (const preVote of [true, false]) {
-      const cluster = new TestCluster({ founders: three, options: { preVote } });
+      const cluster = new TestCluster({ initialMembers: three, options: { preVote } });
       cluster.step(cluster.member(1), { type: 'campaign' });
       cluster.settle();
       cluster.partition([1, 2], [3]);
@@ -153,7 +153,7 @@ describe('7, log compaction', () => {
 
 describe('8, client interaction', () => {
   test('8: a leader commits a no-op at the start of its term, and with it the entries of earlier terms', () => {
-    const cluster = new TestCluster({ founders: three, logs: { 1: [1], 2: [1], 3: [1] } });
+    const cluster = new TestCluster({ initialMembers: three, logs: { 1: [1], 2: [1], 3: [1] } });
     cluster.step(cluster.member(1), { type: 'campaign' });
     cluster.settle();
     assert.deepEqual(cluster.member(1).log.map(describeEntry).slice(1), ['1:1.2', '2:no-op']);
@@ -168,8 +168,8 @@ describe('8, client interaction', () => {
   });
 });
 
-function elected(founders: ConfigurationParts): TestCluster {
-  const cluster = new TestCluster({ founders });
+function elected(initialMembers: ConfigurationParts): TestCluster {
+  const cluster = new TestCluster({ initialMembers });
   cluster.step(cluster.member(1), { type: 'campaign' });
   cluster.settle();
   assert.equal(cluster.leader()?.id, memberId(1));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { configuration, foundingLog, memberId, restoredLog } from './testing/builders.ts';
+import { configuration, bootstrapLog, memberId, restoredLog } from './testing/builders.ts';
 import { SoloMember } from './testing/solo-member.ts';
 import type { Output } from './output.ts';
 
@@ -59,8 +59,8 @@ describe('a step writes', () => {
     assert.equal(member.give({ type: 'tick' }).persist?.hardState?.commit, 3);
   });
 
-  test("a founding member's term if its log has a later one than the hard state", () => {
-    const restored = restoredLog(foundingLog(configuration({ voters: [1, 2, 3] })), 0);
+  test("an initial member's term if its log has a later one than the hard state", () => {
+    const restored = restoredLog(bootstrapLog(configuration({ voters: [1, 2, 3] })), 0);
     const member = new SoloMember(restored);
     assert.equal(member.term, 1);
     assert.equal(member.give({ type: 'tick' }).persist?.hardState?.term, 1);

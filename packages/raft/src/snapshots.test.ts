@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { SnapshotDescription } from './entry.ts';
 import type { PeerStatus } from './status.ts';
-import { configuration, foundingLog, index, memberId, restoredLog, term } from './testing/builders.ts';
+import { configuration, bootstrapLog, index, memberId, restoredLog, term } from './testing/builders.ts';
 import { SoloMember } from './testing/solo-member.ts';
 
-const founders = configuration({ voters: [1, 2, 3] });
+const initialMembers = configuration({ voters: [1, 2, 3] });
 
 describe('a leader whose log has lost its beginning (section 7)', () => {
   test('offers a snapshot to a peer that needs removed entries, and sends it nothing else', () => {
@@ -49,7 +49,7 @@ describe('a leader whose log has lost its beginning (section 7)', () => {
 
   test('keeps entries that are not applied', () => {
     const member = SoloMember.inCluster(3, [1]);
-    const snapshot = { index: index(2), term: term(1), configuration: founders };
+    const snapshot = { index: index(2), term: term(1), configuration: initialMembers };
     const compact = { type: 'compact', snapshot, through: index(2) } as const;
     assert.throws(() => member.give(compact), /only applied entries/);
   });
@@ -57,16 +57,16 @@ describe('a leader whose log has lost its beginning (section 7)', () => {
   test('keeps the configuration that its log starts with', () => {
     const member = leaderWithoutBeginning();
     assert.equal(member.core.status().firstIndex, 5);
-    assert.deepEqual(member.core.status().configuration, founders);
+    assert.deepEqual(member.core.status().configuration, initialMembers);
   });
 
-  /** n2 has only the founding entry; n1 has five and has dropped four of them. */
+  /** n2 has only the bootstrap entry; n1 has five and has dropped four of them. */
   function leaderWithoutBeginning(): SoloMember {
     const member = SoloMember.inCluster(3, [1, 1, 1]);
     member.lead();
     member.acknowledge(3, 5);
     member.give({ type: 'applied', index: index(5) });
-    const snapshot = { index: index(4), term: term(1), configuration: founders };
+    const snapshot = { index: index(4), term: term(1), configuration: initialMembers };
     member.give({ type: 'compact', snapshot, through: index(4) });
     member.receive(2, {
       type: 'append-response',
@@ -159,7 +159,7 @@ describe('a follower that is offered a snapshot', () => {
 
   test('only learns the commit index from one whose entries it has', () => {
     const member = SoloMember.inCluster(3, [1, 1]);
-    const output = offer(member, { index: index(3), term: term(1), configuration: founders });
+    const output = offer(member, { index: index(3), term: term(1), configuration: initialMembers });
     assert.equal(output.snapshotToInstall, null);
     assert.equal(member.core.commit, 3);
     assert.equal(member.sentTo(2, 'snapshot-response')[0]?.matchIndex, 3);
@@ -173,7 +173,7 @@ describe('a follower that is offered a snapshot', () => {
   });
 
   test('starts again from a snapshot and the rest of the log', () => {
-    const rest = restoredLog(foundingLog(founders, [1, 1, 1]));
+    const rest = restoredLog(bootstrapLog(initialMembers, [1, 1, 1]));
     const member = new SoloMember({
       ...rest,
       snapshot: { index: index(2), term: term(1), configuration: larger },

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { RestoredState } from './restored-state.ts';
 import { cloneState } from './state.ts';
-import { configuration, foundingLog, index, restoredLog, term } from './testing/builders.ts';
+import { configuration, bootstrapLog, index, restoredLog, term } from './testing/builders.ts';
 import { SoloMember } from './testing/solo-member.ts';
 
 describe('a member that starts', () => {
-  const sound = restoredLog(foundingLog(configuration({ voters: [1, 2, 3] }), [1, 2]));
+  const sound = restoredLog(bootstrapLog(configuration({ voters: [1, 2, 3] }), [1, 2]));
 
   test('is a follower that knows no leader, and that everything in its log is durable', () => {
     const { role, leader, lastIndex, durableIndex, term: inTerm } = new SoloMember(sound).core.status();

@@ -149,7 +149,7 @@ type ForwardedReadState = { readonly id: number; elapsedTicks: number };
 export function createState(options: RaftOptions, restored: RestoredState): State {
   const log = restoreLog(restored);
   const lastRun = log.termRuns.at(-1);
-  // The log of a founding member starts with an entry of term 1, for which there was no election.
+  // The log of an initial member starts with an entry of term 1, for which there was no election.
   const bootstrapped = lastRun !== undefined && lastRun.term > restored.hardState.term;
   const term = bootstrapped ? lastRun.term : restored.hardState.term;
   const vote = bootstrapped ? null : restored.hardState.vote;

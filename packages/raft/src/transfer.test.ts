@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { replicationPreset } from './presets.ts';
-import { configuration, foundingLog, memberId, restoredLog } from './testing/builders.ts';
+import { configuration, bootstrapLog, memberId, restoredLog } from './testing/builders.ts';
 import { SoloMember } from './testing/solo-member.ts';
 
 describe('a leader that hands over (dissertation, section 3.10)', () => {
@@ -70,7 +70,7 @@ describe('a leader that hands over (dissertation, section 3.10)', () => {
 
   test('does not hand over to a learner, an unknown member, or a voter that is being removed', () => {
     const joint = configuration({ voters: [1, 2], outgoing: [1, 3], learners: [4] });
-    const member = new SoloMember(restoredLog(foundingLog(joint)));
+    const member = new SoloMember(restoredLog(bootstrapLog(joint)));
     member.leadUnopposed();
     for (const number of [3, 4, 5]) {
       const output = member.give({ type: 'transfer-leadership', to: memberId(number) });
@@ -126,7 +126,7 @@ describe('a member that is invited to lead', () => {
     assert.equal(member.core.role, 'follower');
 
     const learner = new SoloMember(
-      restoredLog(foundingLog(configuration({ voters: [2, 3], learners: [1] }))),
+      restoredLog(bootstrapLog(configuration({ voters: [2, 3], learners: [1] }))),
     );
     learner.follow(2, 2);
     learner.receive(2, { type: 'timeout-now', term: learner.term });

@@ -11,12 +11,12 @@ export {
   type Asked,
   type Description,
   findOwn,
-  findPlace,
+  decideStart,
   type Found,
   hasRunBefore,
   type Joined,
-  type Place,
-} from './membership/find-place.ts';
+  type StartDecision,
+} from './membership/decide-start.ts';
 export { hasRestoredState, sourcesOf } from './sources-of.ts';
 export {
   areOfOtherHistories,

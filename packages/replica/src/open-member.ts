@@ -28,8 +28,8 @@ export type MemberOptions = MemberDataOptions &
     | 'nilext'
   > & {
     /**
-     * Returns the first configuration of a new cluster, which must be equal on all founding members. Called only if the
-     * log is empty and the member has not joined a cluster. Null if the member must not found one.
+     * Returns the first configuration of a new cluster, which must be equal on all initial members. Called only if the
+     * log is empty and the member has not joined a cluster. Null if the member must not bootstrap one.
      */
     readonly founding: (identity: Identity) => Promise<Configuration | null>;
     /** Called once while opening. The transport must be ready to send. The member closes it. */

@@ -216,7 +216,7 @@ describe('members that are found by DNS', () => {
     await assert.rejects(start(listed, undefined, naming([2380, 1])), { code: 'runs-alone' });
   });
 
-  test('found a cluster, and are not looked up again', async () => {
+  test('bootstrap a cluster, and are not looked up again', async () => {
     const [first, second] = [await freePort(), await freePort()];
     const byName = await member('n1', `http://127.0.0.1:${first}`, `http://localhost:${first}`);
     const byAddress = await member('n2', `http://127.0.0.1:${second}`, `http://127.0.0.1:${second}`);

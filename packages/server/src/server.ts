@@ -27,13 +27,13 @@ import { Fronts } from './fronts/fronts.ts';
 import { WaitingPorts, type WaitingPortsOptions } from './fronts/waiting/waiting-ports.ts';
 import { announce, announceReady } from './lifecycle/announce.ts';
 import { BackupSchedule } from './lifecycle/backup/backup-schedule.ts';
-import type { FoundingGuard, FoundingGuardOptions } from './lifecycle/backup/founding-guard.ts';
+import type { BootstrapGuard, BootstrapGuardOptions } from './lifecycle/backup/bootstrap-guard.ts';
 import type { MemberBackup } from './lifecycle/backup/member-backup.ts';
 import { type MemberHost, openConfiguredMember } from './lifecycle/configured-member.ts';
 import { discoverMembers } from './lifecycle/discovery/discover-members.ts';
 import { type Dns, SystemDns } from './lifecycle/discovery/dns.ts';
 import { compareWithLog } from './lifecycle/joining/compare-with-log.ts';
-import { admitsItself, type JoiningHooks } from './lifecycle/joining/found-or-join.ts';
+import { admitsItself, type JoiningHooks } from './lifecycle/joining/bootstrap-or-join.ts';
 import { type Loss, lossOf } from './lifecycle/joining/replace-member.ts';
 import { recordStart } from './lifecycle/last-start.ts';
 import { type Ports, takePorts } from './lifecycle/ports.ts';
@@ -129,32 +129,32 @@ async function start(
   const ports = await takePorts(configuration, { security, clock, logger, ...memory }, parts);
   const { listenClientUrls: clientListener, listenPeerUrls: peerListener } = ports;
   throwIfCancelled(signal);
-  const founders = memoized(async () =>
+  const initialMembers = memoized(async () =>
     discoverMembers(configuration, { dns: options.dns ?? new SystemDns(), clock, signal }),
   );
   const network = { peerListener, links: security.links };
   const shared = { ...options, logger, fileSystem, clock, random, metrics, signal };
   const { waiting, onWaiting } = serveWaiting(configuration, { ...shared, ...memory, ports }, parts);
   const backups = { backup: backup?.options };
-  const foundingGuard = await loadFoundingGuard({ ...shared, ...backups, configuration, founders });
-  const objectToFounding = foundingGuard?.objection.bind(foundingGuard);
-  const host = { ...shared, ...network, ...memory, ...backups, onWaiting, objectToFounding };
+  const bootstrapGuard = await loadBootstrapGuard({ ...shared, ...backups, configuration, initialMembers });
+  const objectToBootstrap = bootstrapGuard?.objection.bind(bootstrapGuard);
+  const host = { ...shared, ...network, ...memory, ...backups, onWaiting, objectToBootstrap };
   // These can refuse the start, so they come before the data is touched.
   const keys = { current: () => replica.store.auth.tokenKey };
   const tokens = await openTokens(configuration, keys, clock, logger);
   if (configuration.auditLog !== null) await checkAuditFile(configuration.auditLog, options.givenDataDir);
-  await prepareData(configuration, founders, host, loss);
-  const replica: Replica = await openConfiguredMember(configuration, founders, host);
+  await prepareData(configuration, initialMembers, host, loss);
+  const replica: Replica = await openConfiguredMember(configuration, initialMembers, host);
   parts.defer(async () => replica.close());
   await fileSystem.watch();
-  parts.defer(() => foundingGuard?.stop());
-  await foundingGuard?.watch(replica);
+  parts.defer(() => bootstrapGuard?.stop());
+  await bootstrapGuard?.watch(replica);
   await recordStart(replica, configuration);
   throwIfCancelled(signal);
   const audit = await openAuditLog(configuration, host, parts);
   const mistakes = findMistakes(configuration, replica, logger);
 
-  const services = { security, backup, foundingGuard, tokens, audit };
+  const services = { security, backup, bootstrapGuard, tokens, audit };
   const running = { configuration, replica, host, warnings, mistakes, parts, ...services };
   const api = await serveClients(running, ports, waiting);
   const ready = publish(running, api, clientListener.urls);
@@ -249,7 +249,7 @@ type RunningMember = {
   readonly warnings: StandingWarnings;
   readonly mistakes: () => readonly string[];
   readonly backup: MemberBackup | undefined;
-  readonly foundingGuard: FoundingGuard | undefined;
+  readonly bootstrapGuard: BootstrapGuard | undefined;
   readonly tokens: Tokens;
   readonly audit: AuditLog | undefined;
   readonly parts: CleanupStack;
@@ -461,8 +461,8 @@ async function loadBackup(
   return openMemberBackup(continuousBackup, logger.child({ component: 'backup' }));
 }
 
-async function loadFoundingGuard(options: FoundingGuardOptions): Promise<FoundingGuard | undefined> {
+async function loadBootstrapGuard(options: BootstrapGuardOptions): Promise<BootstrapGuard | undefined> {
   if (options.backup === undefined && options.configuration.backupDir === null) return undefined;
-  const guard = await import('./lifecycle/backup/founding-guard.ts');
-  return new guard.FoundingGuard({ ...options, logger: options.logger.child({ component: 'backup' }) });
+  const guard = await import('./lifecycle/backup/bootstrap-guard.ts');
+  return new guard.BootstrapGuard({ ...options, logger: options.logger.child({ component: 'backup' }) });
 }

@@ -376,7 +376,7 @@ describe('the identity of a data directory', () => {
     await directory.close();
   });
 
-  test('keeps the cluster token of a founding member', async () => {
+  test('keeps the cluster token of an initial member', async () => {
     const disk = newDisk();
     await (await openOn(disk, { ...identity, token: 'east' })).close();
     const again = await openOn(disk);

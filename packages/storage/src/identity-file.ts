@@ -10,14 +10,14 @@ export type Identity = {
   readonly memberId: MemberId;
   /** The member's name, for messages only. A different name is no reason to refuse the directory. */
   readonly name: string;
-  /** The cluster token of a founding member; absent otherwise, and in older directories. */
+  /** The cluster token of an initial member; absent otherwise, and in older directories. */
   readonly token?: string;
-  /** The log index of the configuration that added the member; absent if it founded the cluster. */
+  /** The log index of the configuration that added the member; absent if it bootstrapped the cluster. */
   readonly joinedAt?: LogIndex;
-  /** The other members in that configuration; absent for a founding member, and in older directories. */
+  /** The other members in that configuration; absent for an initial member, and in older directories. */
   readonly joinedPeers?: readonly JoinedPeer[];
   /**
-   * Set until a founding member has told the cluster that it runs. If the cluster already knows that, this directory is
+   * Set until an initial member has told the cluster that it runs. If the cluster already knows that, this directory is
    * not the one with which the member started.
    */
   readonly unpublished?: true;

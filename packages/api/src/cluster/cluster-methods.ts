@@ -105,7 +105,7 @@ function listMembers(member: Member, configuration: Configuration): MemberEntry[
     const published = attributes.get(id);
     return {
       ID: id,
-      // A founding member has a name from the start. An added one has none until it starts, which shows clients that it
+      // An initial member has a name from the start. An added one has none until it starts, which shows clients that it
       // never has.
       name: published?.name ?? name,
       peerURLs: [...peerUrls],

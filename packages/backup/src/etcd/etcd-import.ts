@@ -47,7 +47,7 @@ type Progress = (portion: number) => void;
 
 /** The newest storage version that is known to have the layout of `etcd-layout.ts`. */
 const newestVersion = { major: 3, minor: 7 };
-/** The content is the state after the founding entry of a new cluster. */
+/** The content is the state after the bootstrap entry of a new cluster. */
 const firstEntry = { appliedIndex: 1, appliedTerm: 1 };
 /** Records are collected up to this size before they become chunks. */
 const collectedMaxBytes = 1024 * 1024;

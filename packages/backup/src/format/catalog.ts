@@ -1,5 +1,5 @@
 import type { Bucket, ListedObject } from './bucket.ts';
-import { parseFoundersRecord } from './founders-record.ts';
+import { parseBootstrapRecord } from './bootstrap-record.ts';
 import { historyOf, type HistoryRecord, isCheckedRecord, parseHistoryRecord } from './history-record.ts';
 import {
   type BackupObject,
@@ -124,7 +124,7 @@ export async function catalogOf(
       const [restore, history] = [parseRecordName(name), parseHistoryRecord(name)];
       if (restore !== null) restores.push(restore);
       else if (history !== null) histories.push(history);
-      else if (parseFoundersRecord(name) === null && !isCheckedRecord(name)) unknownObjects += 1;
+      else if (parseBootstrapRecord(name) === null && !isCheckedRecord(name)) unknownObjects += 1;
       continue;
     }
     const id = { clusterId: object.clusterId, chain: object.chain };

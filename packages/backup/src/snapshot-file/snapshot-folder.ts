@@ -35,7 +35,7 @@ export async function chooseSnapshot(fileSystem: FileSystem, path: string): Prom
       damaged.set(name, error);
     }
   }
-  // A cluster may be founded again beside a history without a write, which has nothing to restore.
+  // A cluster may be bootstrapped again beside a history without a write, which has nothing to restore.
   const isVoid = (one: Candidate): boolean =>
     one.revision === 1 &&
     all.some(
@@ -51,7 +51,7 @@ export async function chooseSnapshot(fileSystem: FileSystem, path: string): Prom
     });
   }
   if (newest === undefined) throw new BackupError('missing', `${path} has no *.snapshot: name a file in it`);
-  // A cluster that was founded again has its old cluster id. Without history ids, only its shorter log shows that.
+  // A cluster that was bootstrapped again has its old cluster id. Without history ids, only its shorter log shows that.
   const rival = whole.findLast(
     (one) =>
       one.clusterId !== newest.clusterId ||

@@ -8,7 +8,7 @@ export type MemberPlan = {
   readonly advertisedClientUrl: string;
   readonly advertisedPeerUrl: string;
   readonly dataDirectory: string;
-  /** Whether the member founds the cluster or was added to a running one. */
+  /** Whether the member bootstraps the cluster or was added to a running one. */
   readonly clusterState: 'new' | 'existing';
 };
 

@@ -109,7 +109,7 @@ async function settleAddress(
     await client.updateMember(memberId, peerUrls);
 }
 
-/** The others would found a cluster of their own, without the data of this member. */
+/** The others would bootstrap a cluster of their own, without the data of this member. */
 const growingTooFast = {
   source: 'members',
   message:

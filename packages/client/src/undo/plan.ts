@@ -112,7 +112,7 @@ function asksForMore(request: UndoRequest, { header: { rules } }: KeptPlan): boo
   );
 }
 
-/** A cluster that is founded again has the same id. It does not have the plan's last write, though. */
+/** A cluster that is bootstrapped again has the same id. It does not have the plan's last write, though. */
 async function isOfThisHistory(cluster: Cluster, prefix: Uint8Array, plan: KeptPlan): Promise<boolean> {
   const { position, revision } = plan.progress;
   if ((await revisionOf(cluster, prefix)) < revision) return false;

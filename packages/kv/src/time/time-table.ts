@@ -7,7 +7,7 @@ const marksName = 'time-marks';
 const recentMarksName = 'recent-time-marks';
 /** The metadata entry of a `LogClock`. */
 export const logClockName = 'log-clock';
-/** The metadata entry that exists if the cluster was founded with the default retention. */
+/** The metadata entry that exists if the cluster was bootstrapped with the default retention. */
 export const defaultRetentionName = 'default-retention';
 
 /** Revisions that last for a shorter time are not all marked. A change of this needs a cluster version. */

@@ -1,13 +1,13 @@
 /** How a run begins. The same scenario and the same actions give the same run. */
 export type Scenario = {
-  /** Founding voters. */
+  /** Initial voters. */
   readonly members: number;
   readonly seed: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
   readonly reads: 'read-index' | 'lease';
   readonly replication: 'pipelined' | 'vanilla';
-  /** The terms of the entries that a member's log has from the start, behind the founding one. For lessons. */
+  /** The terms of the entries that a member's log has from the start, behind the bootstrap entry. For lessons. */
   readonly logs?: Readonly<Record<number, readonly number[]>>;
   /** The term that all members have seen from the start. */
   readonly term?: number;

@@ -42,13 +42,13 @@ export class Simulation {
   readonly #commands: string[] = [];
 
   constructor(scenario: Scenario) {
-    const founders = Array.from({ length: scenario.members }, (_, position) => position + 1);
+    const initialMembers = Array.from({ length: scenario.members }, (_, position) => position + 1);
     const spares = Array.from(
-      { length: membersMax - founders.length },
-      (_, left) => founders.length + left + 1,
+      { length: membersMax - initialMembers.length },
+      (_, left) => initialMembers.length + left + 1,
     );
     this.cluster = new TestCluster({
-      founders: { voters: founders },
+      initialMembers: { voters: initialMembers },
       spares,
       ...(scenario.logs === undefined ? {} : { logs: scenario.logs }),
       ...(scenario.term === undefined ? {} : { term: scenario.term }),

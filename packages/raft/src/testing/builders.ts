@@ -63,13 +63,13 @@ export function describeConfiguration(configuration: Configuration): string {
   return parts.join('');
 }
 
-/** A log: the configuration that founding members agree on, then one command for each of `terms`. */
-export function foundingLog(founders: Configuration, terms: readonly number[] = []): Entry[] {
+/** A log: the configuration that initial members agree on, then one command for each of `terms`. */
+export function bootstrapLog(initialMembers: Configuration, terms: readonly number[] = []): Entry[] {
   const first: Entry = {
     kind: 'configuration',
     term: toTerm(1),
     index: toLogIndex(1),
-    configuration: founders,
+    configuration: initialMembers,
   };
   return [first, ...terms.map((term, position) => command(position + 2, term))];
 }

@@ -34,7 +34,7 @@ export class RandomSchedule {
     this.#conditions = drawConditions(random);
     const { size, weights, options, automatic, cachedOnRestart } = this.#conditions;
     this.#cluster = new TestCluster({
-      founders: { voters: allMembers.slice(0, size) },
+      initialMembers: { voters: allMembers.slice(0, size) },
       spares: weights['change-members'] > 0 ? allMembers.slice(size) : [],
       options,
       random,

@@ -17,7 +17,7 @@ import { defaultRaftOptions } from '../presets.ts';
 import { votersOf } from '../quorum.ts';
 import type { RestoredState } from '../restored-state.ts';
 import { cloneState } from '../state.ts';
-import { bytesOf, command, configuration, foundingLog, memberId, restoredLog } from './builders.ts';
+import { bytesOf, command, configuration, bootstrapLog, memberId, restoredLog } from './builders.ts';
 
 /** A message without sender and receiver. */
 type Unaddressed<M> = M extends Message ? Omit<M, 'from' | 'to'> : never;
@@ -67,14 +67,14 @@ export class SoloMember {
     );
   }
 
-  /** A member of a cluster of `size` whose log holds the founding entry and then one entry for each of `terms`. */
+  /** A member of a cluster of `size` whose log holds the bootstrap entry and then one entry for each of `terms`. */
   static inCluster(
     size: number,
     terms: readonly number[] = [],
     options: Partial<RaftOptions> = {},
   ): SoloMember {
     const voters = Array.from({ length: size }, (_, position) => position + 1);
-    return new SoloMember(restoredLog(foundingLog(configuration({ voters }), terms)), options);
+    return new SoloMember(restoredLog(bootstrapLog(configuration({ voters }), terms)), options);
   }
 
   give(input: Input): Output {

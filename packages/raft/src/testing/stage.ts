@@ -58,7 +58,7 @@ export class Stage {
       }
     }
     this.#cluster = new TestCluster({
-      founders: configurationParts(given),
+      initialMembers: configurationParts(given),
       spares: numbers(given.settings.get('spares') ?? ''),
       logs,
       ...(given.settings.has('term') ? { term: Number(given.settings.get('term')) } : {}),

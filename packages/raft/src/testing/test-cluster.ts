@@ -7,19 +7,19 @@ import type { RaftOptions } from '../options.ts';
 import type { Output, RaftEvent } from '../output.ts';
 import { defaultRaftOptions } from '../presets.ts';
 import { cloneState } from '../state.ts';
-import { bytesOf, type ConfigurationParts, configuration, foundingLog, memberId } from './builders.ts';
+import { bytesOf, type ConfigurationParts, configuration, bootstrapLog, memberId } from './builders.ts';
 import { type CheckedMember, ClusterChecker } from './cluster-checker.ts';
 import { type RandomStream, seededRandom } from './random-stream.ts';
 import { SimulatedDisk } from './simulated-disk.ts';
 import { TestMember } from './test-member.ts';
 
 export type TestClusterOptions = {
-  readonly founders: ConfigurationParts;
+  readonly initialMembers: ConfigurationParts;
   /** Members with an empty log that wait to be added. */
   readonly spares?: readonly number[];
-  /** The terms of the entries after the founding one, for members whose logs differ from the start. */
+  /** The terms of the entries after the bootstrap entry, for members whose logs differ from the start. */
   readonly logs?: Readonly<Record<number, readonly number[]>>;
-  /** The term that all founders have seen. Default: that of the last entry in a member's log. */
+  /** The term that all initial members have seen. Default: that of the last entry in a member's log. */
   readonly term?: number;
   readonly options?: Partial<RaftOptions>;
   readonly random?: RandomStream;
@@ -67,11 +67,13 @@ export class TestCluster {
     this.random = setup.random ?? seededRandom(1);
     this.#automatic = setup.automatic ?? true;
     this.#cachedOnRestart = setup.cachedOnRestart ?? Number.MAX_SAFE_INTEGER;
-    const { voters, outgoing = [], learners = [] } = setup.founders;
-    const founders = new Set([...voters, ...outgoing, ...learners]);
-    for (const number of new Set([...founders, ...(setup.spares ?? [])])) {
+    const { voters, outgoing = [], learners = [] } = setup.initialMembers;
+    const initialMembers = new Set([...voters, ...outgoing, ...learners]);
+    for (const number of new Set([...initialMembers, ...(setup.spares ?? [])])) {
       const terms = setup.logs?.[number] ?? [];
-      const entries = founders.has(number) ? foundingLog(configuration(setup.founders), terms) : [];
+      const entries = initialMembers.has(number)
+        ? bootstrapLog(configuration(setup.initialMembers), terms)
+        : [];
       const hardState: HardState = {
         term: entries.length === 0 ? toTerm(0) : toTerm(setup.term ?? entries.at(-1)?.term ?? 0),
         vote: null,

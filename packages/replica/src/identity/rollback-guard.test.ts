@@ -5,7 +5,7 @@ import { seededRandom } from '@quorate/raft/testing';
 import { MemoryDisk } from '@quorate/storage/testing';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
 
-test('an empty founder does not vote for a restarted peer that knows its publication, even without a greeting', async () => {
+test('an empty initial member does not vote for a restarted peer that knows its publication, even without a greeting', async () => {
   await using cluster = await ReplicaCluster.start({ members: 3, identity: { unpublished: true } });
   const { clock, ids } = cluster;
   const leader = await cluster.awaitLeader();

@@ -21,7 +21,7 @@ import type { OwnHistory } from './own-history.ts';
 const peersMax = 64;
 
 /**
- * A founding member publishes itself only when it has a leader's first entry. The greeting tells an empty directory that its
+ * An initial member publishes itself only when it has a leader's first entry. The greeting tells an empty directory that its
  * member has published, but a peer that has just started accepts the connection before it has applied that. So its messages say
  * it too, by this index. A member that has joined may publish with an empty log, so only unpublished directories heed it.
  */

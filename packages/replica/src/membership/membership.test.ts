@@ -497,7 +497,7 @@ test('a change that waits for a leader is answered when the member stops', async
   }
 });
 
-test('a founder that lost its data before it was published stops when the leader misses its entries', async () => {
+test('an initial member that lost its data before it was published stops when the leader misses its entries', async () => {
   await using cluster = await ReplicaCluster.start({ members: 3, identity: { unpublished: true } });
   const leader = await cluster.awaitLeader();
   const wiped = follower(cluster, leader).status().memberId;

@@ -47,7 +47,7 @@ export class Membership implements Feature {
   };
   readonly #driver: Driver;
   readonly #limits: MembershipLimits;
-  /** The log index of the configuration with which this member joined its cluster. 0 if it is a founding member. */
+  /** The log index of the configuration with which this member joined its cluster. 0 if it is an initial member. */
   readonly #joinedAt: LogIndex;
   /** The other members in that configuration, if known. */
   readonly #joinedPeers: readonly Peer[];

@@ -60,7 +60,7 @@ async function partsWith(logged: readonly number[], applied: readonly number[]):
   };
 }
 
-test('a new member founds its log, and applies it from the beginning', async () => {
+test('a new member bootstraps its log, and applies it from the beginning', async () => {
   const parts = await partsWith([], []);
   const core = await restoreCore(parts);
   assert.equal(parts.log.lastIndex, 1);

@@ -93,10 +93,10 @@ function loggedState(recovered: WriteAheadLog['recovered']): LoggedState {
  */
 async function withoutRestoredEntry(logged: LoggedState, options: RestoreOptions): Promise<LoggedState> {
   const { log, store, data } = options;
-  const [founding, ...configurations] = logged.configurations;
+  const [firstEntry, ...configurations] = logged.configurations;
   const isRestored = hasRestoredState(data?.directory.identity) && store.appliedIndex > 0;
-  if (!isRestored || logged.firstIndex > 1 || founding?.index !== 1) return logged;
-  const { index, configuration } = founding;
+  if (!isRestored || logged.firstIndex > 1 || firstEntry?.index !== 1) return logged;
+  const { index, configuration } = firstEntry;
   const snapshot = logged.snapshot ?? { index, term: toTerm(1), configuration };
   await store.sync();
   await log.removeThrough(index, snapshot);
@@ -108,7 +108,7 @@ async function withoutRestoredEntry(logged: LoggedState, options: RestoreOptions
 }
 
 /**
- * Starts the log of a founding member with one committed configuration entry, at index 1 of term 1. Every founding
+ * Starts the log of an initial member with one committed configuration entry, at index 1 of term 1. Every initial
  * member writes the same entry, so their logs match from the start (Raft, section 5.3), and the log is the only source
  * of truth about the membership.
  */

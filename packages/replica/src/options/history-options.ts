@@ -6,7 +6,7 @@ export type AutoCompactionPolicy =
   | { readonly mode: 'revision'; readonly revisions: number };
 
 /**
- * What applies if the owner has chosen nothing, in a cluster that was founded with it: the last `retentionMs` milliseconds
+ * What applies if the owner has chosen nothing, in a cluster that was bootstrapped with it: the last `retentionMs` milliseconds
  * stay, and at least the newest `minVersions` replaced versions.
  */
 export type DefaultRetention = {

@@ -37,8 +37,8 @@ export type ReplicaOptions = {
    */
   readonly nilext?: boolean;
   /**
-   * The first configuration of a new cluster, which must be equal on all founding members. Ignored if the log is not
-   * empty. Null if the member must not found a cluster.
+   * The first configuration of a new cluster, which must be equal on all initial members. Ignored if the log is not
+   * empty. Null if the member must not bootstrap a cluster.
    */
   readonly founding: Configuration | null;
   /**

@@ -206,8 +206,8 @@ test('verify finds a snapshot that the changes do not lead to', async () => {
 });
 
 test('several clusters or histories need a choice', async () => {
-  const foundedAgain = await write({ last: 2, seed: 500, dateAheadMs: () => 3_600_000 });
-  const bucket = await sealed(foundedAgain.plain, written());
+  const bootstrappedAgain = await write({ last: 2, seed: 500, dateAheadMs: () => 3_600_000 });
+  const bucket = await sealed(bootstrappedAgain.plain, written());
   await assert.rejects(revisionOf(bucket, newest), {
     code: 'ambiguous',
     message: /bootstrapped again or copied/,

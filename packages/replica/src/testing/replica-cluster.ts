@@ -41,7 +41,7 @@ export type ReplicaClusterOptions = {
   readonly replication?: ReplicationPresetName;
   readonly raft?: Partial<RaftOptions>;
   readonly limits?: Partial<ReplicaLimits>;
-  /** More about founding members, as their data directories say it. */
+  /** More about initial members, as their data directories say it. */
   readonly identity?: Partial<Pick<Identity, 'unpublished' | 'clusterId' | 'origin'>>;
   /** Default 0: never. */
   readonly corruptionCheckIntervalMs?: number;
@@ -138,7 +138,7 @@ export class ReplicaCluster implements AsyncDisposable {
       tickMs: this.#options.tickMs ?? tickMs,
       health: this.#options.health?.(Number(id)) ?? {},
       backup: this.#options.backup?.(Number(id), this.clock),
-      founding: async () => foundingConfiguration(this.ids),
+      founding: async () => bootstrapConfiguration(this.ids),
       openStore: async () => Store.open(engine),
       retention: this.#options.retention,
       clock: this.#clockOf(id),
@@ -367,7 +367,7 @@ export const defaultLimits: ReplicaLimits = {
   spaceQuotaBytes: 1024 * 1024 * 1024,
 };
 
-function foundingConfiguration(ids: readonly MemberId[]): Configuration {
+function bootstrapConfiguration(ids: readonly MemberId[]): Configuration {
   return {
     voters: ids,
     outgoingVoters: [],

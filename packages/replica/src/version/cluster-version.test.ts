@@ -90,7 +90,7 @@ test('the newest format is that of the highest cluster version', () => {
 });
 
 describe('a new cluster', () => {
-  test('has the highest version at once, by one entry, also if a founder has not come yet', async () => {
+  test('has the highest version at once, by one entry, also if an initial member has not come yet', async () => {
     await using all = await Releases.start();
     await all.cluster.stop(toMemberId(3n));
     const leader = await all.cluster.awaitLeader();
@@ -107,7 +107,7 @@ describe('a new cluster', () => {
     ['is old', { max: 1 }],
     ['holds it back', { isHeld: true }],
   ] as const) {
-    test(`keeps the lowest version if a founder ${why}`, async () => {
+    test(`keeps the lowest version if an initial member ${why}`, async () => {
       await using all = await Releases.start({}, {}, policy);
       await assert.rejects(all.openSessionAt(1), { code: 'cluster-version-too-low' });
       assert.deepEqual(all.versions, [1, 1, 1]);

@@ -13,7 +13,7 @@ import { askMemberVersions, type MemberVersion } from './member-versions.ts';
  * Why the leader looks at the version.
  *
  * - `request`: somebody asks for the raise. That overrides members that hold the version back.
- * - `new-cluster`: a cluster in which no member has published itself has never served, so it needs no way back. Founders that
+ * - `new-cluster`: a cluster in which no member has published itself has never served, so it needs no way back. Initial members that
  *   do not answer do not count: if they come later and are too old, they are refused.
  * - `time`: the leader looks by itself, and raises the version if nothing has stood against it for the delay.
  */
@@ -101,8 +101,9 @@ export class VersionRaiser {
     const version = Math.min(...members.map(({ announced }) => announced?.versionMax ?? 1));
     if (reason === 'time' && !this.#alarm.awaitsRaise && !this.#hasWaited(term, version)) return;
     // A restored or migrated cluster is new too, but it has a history that its owner may count on.
-    const isFounded = reason === 'new-cluster' && store.revision === 1 && version >= versionOfKind.markTimes;
-    await this.#append(version, term, isFounded, call);
+    const isBootstrapped =
+      reason === 'new-cluster' && store.revision === 1 && version >= versionOfKind.markTimes;
+    await this.#append(version, term, isBootstrapped, call);
   }
 
   ticked(nowMs: MonotonicMs): void {
@@ -158,14 +159,14 @@ export class VersionRaiser {
     return nowMs - this.#possibleSince.ms >= delayMs;
   }
 
-  async #append(version: number, term: Term, isFounded: boolean, call: Call): Promise<void> {
+  async #append(version: number, term: Term, isBootstrapped: boolean, call: Call): Promise<void> {
     if (this.#proposed?.term !== term || this.#proposed.version < version)
-      this.#propose(version, term, isFounded);
+      this.#propose(version, term, isBootstrapped);
     await this.#awaitApplied(version, term, call);
   }
 
   /** Appends the command at once. `Driver.propose` might forward it to a later leader, whose members nobody has asked. */
-  #propose(version: number, term: Term, isFounded: boolean): void {
+  #propose(version: number, term: Term, isBootstrapped: boolean): void {
     const { core, options, store, random } = this.#driver;
     const { clusterId } = options;
     const { lastIndex } = core.status();
@@ -175,7 +176,7 @@ export class VersionRaiser {
       raiseVersion: {
         version,
         isNilext: options.nilext === true,
-        ...(isFounded && { hasDefaultRetention: true }),
+        ...(isBootstrapped && { hasDefaultRetention: true }),
         ...(startsHistory && { historyStart: { id: randomId(random), clusterId, index: lastIndex + 1 } }),
       },
     } as const;

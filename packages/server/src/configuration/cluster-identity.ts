@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { type Configuration, type MemberAddress, type MemberId, toMemberId } from '@quorate/raft';
-import type { FoundingMember } from './founding-members.ts';
+import type { InitialMember } from './initial-members.ts';
 
-/** The ids of a cluster and of its founding members. */
+/** The ids of a cluster and of its initial members. */
 export type ClusterIdentity = {
   readonly clusterId: bigint;
   /** Sorted by id. */
@@ -10,12 +10,12 @@ export type ClusterIdentity = {
 };
 
 /**
- * Derives the ids of a new cluster and its members from their names, their peer URLs and the token. All founding
+ * Derives the ids of a new cluster and its members from their names, their peer URLs and the token. All initial
  * members have the same configuration, so they get the same ids without communication, and the first handshake detects
- * a member with another configuration. The order of `founding` does not matter.
+ * a member with another configuration. The order of `initialMembers` does not matter.
  */
-export function clusterIdentity(token: string, founding: readonly FoundingMember[]): ClusterIdentity {
-  const members = founding
+export function clusterIdentity(token: string, initialMembers: readonly InitialMember[]): ClusterIdentity {
+  const members = initialMembers
     .map(({ name, peerUrl }): MemberAddress => {
       return { id: toMemberId(identifier(['member', token, name, peerUrl])), name, peerUrls: [peerUrl] };
     })
@@ -24,8 +24,8 @@ export function clusterIdentity(token: string, founding: readonly FoundingMember
   return { clusterId, members };
 }
 
-/** The first log entry of every founding member. */
-export function foundingConfiguration(members: readonly MemberAddress[]): Configuration {
+/** The first log entry of every initial member. */
+export function bootstrapConfiguration(members: readonly MemberAddress[]): Configuration {
   const voters: readonly MemberId[] = members.map((member) => member.id);
   return { voters, outgoingVoters: [], learners: [], learnersNext: [], addresses: members };
 }

@@ -3,7 +3,7 @@ import { hostNameList, originList } from './allow-list.ts';
 import { bcryptCostMax, quotaDefaultBytes, requestDefaultMaxBytes } from '@quorate/protocol/internal';
 import { authToken } from './auth-token.ts';
 import { continuousBackupOptions } from './continuous-backup.ts';
-import { foundingMembers } from './founding-members.ts';
+import { initialMemberList } from './initial-members.ts';
 import { budgetLeastBytes } from './memory-budget.ts';
 import { advertiseUrls, listenUrls, protocolUrls } from './network-address.ts';
 import { type DerivedOption, derivedOption, option, type Option } from './option.ts';
@@ -142,7 +142,7 @@ export const options = {
   }),
   initialCluster: derivedOption({
     name: 'initial-cluster',
-    type: foundingMembers,
+    type: initialMemberList,
     derivedDefault: 'this member alone',
     summary: 'Lists the initial members of the cluster, including this one.',
     reason:

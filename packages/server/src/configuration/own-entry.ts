@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { advice, setting } from '@quorate/protocol/internal';
 import { ConfigurationError } from './configuration-error.ts';
-import type { FoundingMember } from './founding-members.ts';
+import type { InitialMember } from './initial-members.ts';
 import { isLocal, parseUrl } from './network-address.ts';
 import type { Host } from './this-host.ts';
 
@@ -10,7 +10,7 @@ import type { Host } from './this-host.ts';
  * member, the name or an address of its host, the addresses in DNS. Throws a `ConfigurationError` unless it fits exactly one.
  */
 export function findOwnName(
-  members: readonly FoundingMember[],
+  members: readonly InitialMember[],
   statedUrls: readonly string[],
   machine: Host,
 ): string {

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { advice, setting, type Wording } from '@quorate/protocol/internal';
 import type { Problem } from './configuration-error.ts';
-import { bestUrlFirst } from './founding-members.ts';
+import { bestUrlFirst } from './initial-members.ts';
 import { formatUrl, isWildcard, parseUrl } from './network-address.ts';
 import { options, type StatedOptions } from './options.ts';
 

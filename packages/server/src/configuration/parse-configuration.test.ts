@@ -42,7 +42,7 @@ test('a member without options is a cluster of one on loopback', () => {
   assert.equal(configuration.engine, 'sqlite');
 });
 
-test('a member that finds out how to start need not be a founding one', () => {
+test('a member that finds out how to start need not be an initial one', () => {
   const own = ['--name=n9', '--listen-peer-urls=http://127.0.0.1:9', '--initial-cluster', cluster];
   const { initialCluster } = configurationOf({ flags: [...own, '--initial-cluster-state=auto'] });
   assert.deepEqual(
@@ -87,7 +87,7 @@ test('a file may have lists and maps, and its scalars keep their text', () => {
   assert.equal(configuration.members.length, 2);
 });
 
-test('all founding members derive the same ids, in whatever order initial-cluster lists them', () => {
+test('all initial members derive the same ids, in whatever order initial-cluster lists them', () => {
   const reordered = cluster.split(',').reverse().join(',');
   const n1 = configurationOf({ flags: ['--name', 'n1', '--initial-cluster', cluster] });
   const n2 = configurationOf({ flags: ['--name', 'n2', '--initial-cluster', reordered] });
@@ -237,14 +237,14 @@ const badInput: readonly [string, Given, string][] = [
     'name n9 is not in initial-cluster, which names n1, n2, n3; correct one of them',
   ],
   [
-    'a newcomer with the address of a founding member',
+    'a newcomer with the address of an initial member',
     { flags: ['--name=n9', '--initial-cluster', cluster, '--initial-cluster-state=auto'] },
     'initial-cluster gives the URL of n9, http://127.0.0.1:2380, to n1; set initial-advertise-peer-urls',
   ],
   [
-    'founding members by DNS for a member that finds out how to start',
+    'initial members by DNS for a member that finds out how to start',
     { flags: ['--discovery-srv=example.com', '--initial-cluster-state=auto'] },
-    'initial-cluster-state auto needs the names of the founding members: set initial-cluster instead of discovery-srv',
+    'initial-cluster-state auto needs the names of the initial members: set initial-cluster instead of discovery-srv',
   ],
   [
     'a peer URL that the cluster does not know',

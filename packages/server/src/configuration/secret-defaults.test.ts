@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sameUrl } from '@quorate/protocol/internal';
-import { foundingMembers } from './founding-members.ts';
+import { initialMemberList } from './initial-members.ts';
 import type { StatedOptions } from './options.ts';
 import { parseConfiguration } from './parse-configuration.ts';
 import { withSecretDefaults } from './secret-defaults.ts';
@@ -18,7 +18,7 @@ const host: Host = {
 };
 
 function derive(entries: string, stated: StatedOptions = {}): StatedOptions {
-  const initialCluster = foundingMembers.parseText(`n1=https://other.test:2380,${entries}`);
+  const initialCluster = initialMemberList.parseText(`n1=https://other.test:2380,${entries}`);
   return withSecretDefaults({ clusterSecretFile: 'secret', initialCluster, ...stated }, host);
 }
 

@@ -8,7 +8,7 @@ import {
   continuousBackupOf,
   type continuousBackupOptions,
 } from './continuous-backup.ts';
-import { type FoundingMember, withOneUrlEach } from './founding-members.ts';
+import { type InitialMember, withOneUrlEach } from './initial-members.ts';
 import { budgetMinBytes } from './memory-budget.ts';
 import { isWildcard, parseUrl } from './network-address.ts';
 import { type FrontOption, frontOptions, options, type OptionKey, type StatedOptions } from './options.ts';
@@ -80,9 +80,9 @@ export type ServerConfiguration = Required<
   readonly backupDir: string | null;
   /** Default: there is no continuous backup. */
   readonly continuousBackup?: ContinuousBackup;
-  /** Whether the member founds an empty cluster although that has a backup with data. Default false. */
+  /** Whether the member bootstraps an empty cluster although that has a backup with data. Default false. */
   readonly startEmpty?: boolean;
-  /** Whether the member founds a cluster only after its backups have answered, however long that takes. Default false. */
+  /** Whether the member bootstraps a cluster only after its backups have answered, however long that takes. Default false. */
   readonly waitForBackup?: boolean;
   /** How passwords that are set at this member are hashed. Default: `scrypt`. */
   readonly passwordHash?: 'scrypt' | 'bcrypt';
@@ -98,7 +98,7 @@ export type ServerConfiguration = Required<
   readonly advertiseClientUrls: readonly string[] | null;
   /**
    * The DNS names for `discoverMembers`, or null if `initialCluster` has the members. Before the discovery,
-   * `initialCluster`, `members` and the ids are those of this member alone, and must not be used to found a cluster.
+   * `initialCluster`, `members` and the ids are those of this member alone, and must not be used to bootstrap a cluster.
    */
   readonly discovery: { readonly domain: string; readonly suffix: string | null } | null;
   /** The advertised peer URL, if `initialCluster` names another host for this member. `discoverMembers` compares both. */
@@ -112,7 +112,7 @@ export type ServerConfiguration = Required<
   /** With `initialClusterState` `auto`, the ids count only if `initialCluster` names this member. */
   readonly memberId: MemberId;
   readonly clusterId: bigint;
-  /** The founding members, this one included, sorted by id. */
+  /** The initial members, this one included, sorted by id. */
   readonly members: readonly MemberAddress[];
 };
 
@@ -225,7 +225,7 @@ function discoveryOf(
   if (initialClusterState === 'auto') {
     problems.push(
       conflict(
-        advice`${key('initialClusterState')} auto needs the names of the founding members: set ${key('initialCluster')} instead of ${key('discoverySrv')}`,
+        advice`${key('initialClusterState')} auto needs the names of the initial members: set ${key('initialCluster')} instead of ${key('discoverySrv')}`,
       ),
     );
   }
@@ -293,14 +293,14 @@ function checkBudget(budgetBytes: number | undefined, requestBytes: number, prob
   );
 }
 
-/** The founding members and this one, which need not be among them if it finds out how to start. */
+/** The initial members and this one, which need not be among them if it finds out how to start. */
 function withNewcomer(
-  own: FoundingMember,
-  founders: readonly FoundingMember[],
+  own: InitialMember,
+  initialMembers: readonly InitialMember[],
   problems: Problem[],
-): readonly FoundingMember[] {
-  if (founders.some(({ name }) => name === own.name)) return founders;
-  const other = founders.find(({ peerUrl }) => peerUrl === own.peerUrl);
+): readonly InitialMember[] {
+  if (initialMembers.some(({ name }) => name === own.name)) return initialMembers;
+  const other = initialMembers.find(({ peerUrl }) => peerUrl === own.peerUrl);
   if (other !== undefined) {
     problems.push(
       conflict(
@@ -308,11 +308,11 @@ function withNewcomer(
       ),
     );
   }
-  return [...founders, own];
+  return [...initialMembers, own];
 }
 
 /** `initial-cluster` must have this member. */
-function checkListed(name: string, initialCluster: readonly FoundingMember[], problems: Problem[]): void {
+function checkListed(name: string, initialCluster: readonly InitialMember[], problems: Problem[]): void {
   const names = initialCluster.map((member) => member.name);
   if (names.includes(name)) return;
   problems.push(

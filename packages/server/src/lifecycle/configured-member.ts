@@ -15,14 +15,18 @@ import {
 } from '@quorate/replica';
 import { defaultVersionPolicy, sourcesOf } from '@quorate/replica/internal';
 import { DataDirectory, type FileSystem, type Identity } from '@quorate/storage';
-import { foundingConfiguration, tokenHashOf } from '../configuration/cluster-identity.ts';
+import { bootstrapConfiguration, tokenHashOf } from '../configuration/cluster-identity.ts';
 import { logSizes } from '../configuration/log-sizes.ts';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { retentionOf } from '../configuration/retention.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { changeEngine } from './change-engine.ts';
 import { openEngine } from './engine.ts';
-import { foundOrJoin, type FoundOrJoinOptions, type JoiningHooks } from './joining/found-or-join.ts';
+import {
+  bootstrapOrJoin,
+  type BootstrapOrJoinOptions,
+  type JoiningHooks,
+} from './joining/bootstrap-or-join.ts';
 import { memberIdentity } from './joining/member-identity.ts';
 import { nameTheDifference } from './joining/name-the-difference.ts';
 import { admitCaller } from './joining/peer-admission.ts';
@@ -58,19 +62,19 @@ export type MemberHost = JoiningHooks & {
   /** Undefined: there is no continuous backup. */
   readonly backup: BackupOptions | undefined;
   readonly isEmbedded?: boolean | undefined;
-  readonly objectToFounding?: FoundOrJoinOptions['objectToFounding'];
+  readonly objectToBootstrap?: BootstrapOrJoinOptions['objectToBootstrap'];
   /** Cancels the start. */
   readonly signal: AbortSignal | undefined;
 };
 
 /**
- * Opens the member that the configuration describes. `founders` returns the configuration with the founding members,
+ * Opens the member that the configuration describes. `initialMembers` returns the configuration with the initial members,
  * which may need DNS. It is called only if the member has no log yet, or two names for its peer URL.
  * Rejects like `openMember`, or with a ServerError.
  */
 export async function openConfiguredMember(
   configuration: ServerConfiguration,
-  founders: () => Promise<ServerConfiguration>,
+  initialMembers: () => Promise<ServerConfiguration>,
   host: MemberHost,
 ): Promise<Replica> {
   const { fileSystem, clock, random, logger, version, metrics, signal, budget } = host;
@@ -81,8 +85,8 @@ export async function openConfiguredMember(
     replica = await openMember({
       fileSystem: measuredFileSystem(fileSystem, clock, metrics, 'log'),
       path: configuration.dataDir,
-      identity: async (found) => identityOf(configuration, found, founders, host),
-      founding: async (identity) => foundingOf(identity, founders),
+      identity: async (found) => identityOf(configuration, found, initialMembers, host),
+      founding: async (identity) => bootstrapConfigurationOf(identity, initialMembers),
       openStore: async (directory) => openStore(configuration, directory, engineLogBytes, host),
       version,
       versionPolicy: {
@@ -125,16 +129,16 @@ export async function openConfiguredMember(
 async function identityOf(
   configuration: ServerConfiguration,
   found: Identity | null,
-  founders: () => Promise<ServerConfiguration>,
+  initialMembers: () => Promise<ServerConfiguration>,
   host: MemberHost,
 ): Promise<Identity> {
   if (found === null) await refuseEtcdData(host.fileSystem, configuration.dataDir);
   const needsDns = found === null || configuration.peerUrlAlias !== undefined;
-  const known = needsDns ? await founders() : configuration;
-  return memberIdentity(known, found, async () => foundOrJoin({ ...host, configuration: known }));
+  const known = needsDns ? await initialMembers() : configuration;
+  return memberIdentity(known, found, async () => bootstrapOrJoin({ ...host, configuration: known }));
 }
 
-/** A restored state may take minutes to load. Founding members without data must meanwhile hear that it is coming. */
+/** A restored state may take minutes to load. Initial members without data must meanwhile hear that it is coming. */
 async function announceRestore(
   { dataDir }: ServerConfiguration,
   host: MemberHost,
@@ -164,13 +168,13 @@ function beginningOf(identity: Identity): NonNullable<TcpPeerTransportOptions['b
   };
 }
 
-/** The first configuration of an empty log. Null if the member does not found this cluster. */
-async function foundingOf(
+/** The first configuration of an empty log. Null if the member does not bootstrap this cluster. */
+async function bootstrapConfigurationOf(
   { clusterId }: Identity,
-  founders: () => Promise<ServerConfiguration>,
+  initialMembers: () => Promise<ServerConfiguration>,
 ): Promise<Configuration | null> {
-  const known = await founders();
-  return clusterId === known.clusterId ? foundingConfiguration(known.members) : null;
+  const known = await initialMembers();
+  return clusterId === known.clusterId ? bootstrapConfiguration(known.members) : null;
 }
 
 async function openStore(
@@ -210,7 +214,7 @@ function connect(
   { clock, random, logger, metrics, peerListener, links, budget }: MemberHost,
   replica: () => Replica | null,
 ): TcpPeerTransport {
-  const founderName = memberNames(members);
+  const initialMemberName = memberNames(members);
   const transport = new TcpPeerTransport({
     own: {
       clusterId: directory.identity.clusterId,
@@ -228,7 +232,7 @@ function connect(
     clock,
     random,
     logger: logger.child({ component: 'peers' }),
-    nameOf: (id) => store.memberAttributes().get(id)?.name ?? founderName(id),
+    nameOf: (id) => store.memberAttributes().get(id)?.name ?? initialMemberName(id),
     initialUrls: initialCluster.filter((member) => member.name !== name).map(({ peerUrl }) => peerUrl),
     beginning: beginningOf(directory.identity),
     startedMembers: () => [...store.memberAttributes().keys()].map(toMemberId),

@@ -7,15 +7,19 @@ import type { ServerConfiguration } from '../configuration/server-configuration.
 /** Chooses the id and the bump of a restored cluster. Only a continuous backup shows earlier restores. */
 export function planCluster(
   source: Source,
-  founder: Pick<ServerConfiguration, 'clusterId' | 'members'>,
+  initialMember: Pick<ServerConfiguration, 'clusterId' | 'members'>,
   bumpRevision: number,
 ): RestorePlan {
   const idOf = (bump: number, attempt: number): bigint =>
-    restoredClusterId(founder.clusterId, attempt === 0 ? source.digest : `${source.digest} ${attempt}`, bump);
+    restoredClusterId(
+      initialMember.clusterId,
+      attempt === 0 ? source.digest : `${source.digest} ${attempt}`,
+      bump,
+    );
   if (source.kind !== 'moment')
     return { clusterId: idOf(bumpRevision, 0), bumpRevision, replaces: [], warnings: [] };
   const { revision } = source.moment.rest ?? source.moment.point;
-  const isAlone = founder.members.length === 1;
+  const isAlone = initialMember.members.length === 1;
   return planRestore(source.reader.catalog, {
     sourceId: source.clusterId,
     revision,

@@ -15,20 +15,20 @@ import { restartAlone } from './recovery/restart-alone.ts';
  */
 export async function prepareData(
   configuration: ServerConfiguration,
-  founders: () => Promise<ServerConfiguration>,
+  initialMembers: () => Promise<ServerConfiguration>,
   host: MemberHost,
   loss: Loss | null,
 ): Promise<void> {
   if (configuration.engine === 'lmdb') await importLmdb();
-  if (loss !== null) return replaceMember(loss, { ...host, configuration: await founders() });
+  if (loss !== null) return replaceMember(loss, { ...host, configuration: await initialMembers() });
   const options = { ...host, configuration };
   await discardFalseStart(options);
   const found = await DataDirectory.identityOf(host.fileSystem, configuration.dataDir);
   if (found === null) return;
-  const known = configuration.peerUrlAlias === undefined ? configuration : await founders();
+  const known = configuration.peerUrlAlias === undefined ? configuration : await initialMembers();
   // Opening refuses the directory of another member, and names the difference.
   if ((await memberIdentity(known, found, async () => null)) !== found) return;
-  await refuseLoneStart(found, { ...options, founders }).catch(async (error: unknown) => {
+  await refuseLoneStart(found, { ...options, initialMembers }).catch(async (error: unknown) => {
     throw await withReplacement(error, configuration, host.fileSystem);
   });
   await restartAlone(options);

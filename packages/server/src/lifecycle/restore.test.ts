@@ -18,7 +18,7 @@ const dns: Dns = {
   cancel: () => undefined,
 };
 
-test('a restore finds the founders in DNS, as a start does', async () => {
+test('a restore finds the initial members in DNS, as a start does', async () => {
   await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
   const flags = [
     `--data-dir=${directory.path}`,

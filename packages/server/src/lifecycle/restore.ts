@@ -15,7 +15,7 @@ import {
   WriteAheadLog,
 } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
-import { foundingConfiguration } from '../configuration/cluster-identity.ts';
+import { bootstrapConfiguration } from '../configuration/cluster-identity.ts';
 import { ConfigurationError } from '../configuration/configuration-error.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { SystemClock } from '../platform/system-clock.ts';
@@ -33,7 +33,7 @@ export type RestoredBackup = SnapshotSummary & {
   readonly etcd?: EtcdSummary;
 };
 
-export type Founder = Pick<
+export type InitialMemberOptions = Pick<
   ServerConfiguration,
   'dataDir' | 'name' | 'memberId' | 'clusterId' | 'members' | 'initialClusterToken'
 >;
@@ -46,11 +46,11 @@ type Restoration = {
   readonly warn: (message: Wording) => void;
 };
 
-/** The log position of a new cluster's founding configuration. */
+/** The log position of a new cluster's bootstrap configuration. */
 const restoredAt = { index: toLogIndex(1), term: toTerm(1) };
 
 /**
- * Creates the data directory with which the member of `configuration` founds a new cluster that has the state of `source`.
+ * Creates the data directory with which the member of `configuration` bootstraps a new cluster that has the state of `source`.
  * Rejects with the error of the source, or a ConfigurationError, ServerError, StorageError or SnapshotError, and then leaves
  * no data behind.
  */
@@ -61,25 +61,25 @@ export async function restore(
 ): Promise<RestoredBackup> {
   const { dataDir, name, discovery, initialClusterState } = configuration;
   const parts = { dns: options.dns ?? new SystemDns(), clock: new SystemClock(), signal: undefined };
-  const founder =
+  const initialMember =
     discovery === null
       ? configuration
       : await discoverMembers({ ...configuration, initialClusterState: 'new' }, parts);
-  const founders = founder.initialCluster.map((member) => member.name).join(', ');
-  if (discovery === null && !founder.initialCluster.some((member) => member.name === name)) {
-    const message = `${name} is not a founding member; restore only ${founders}, and let ${name} join them without data`;
+  const initialMembers = initialMember.initialCluster.map((member) => member.name).join(', ');
+  if (discovery === null && !initialMember.initialCluster.some((member) => member.name === name)) {
+    const message = `${name} is not an initial member; restore only ${initialMembers}, and let ${name} join them without data`;
     throw new ConfigurationError([{ source: null, message }]);
   }
   if (initialClusterState === 'existing') {
     options.warn(
-      `${name} is configured to join, but now bootstraps a cluster of ${founders}: start the others with that same list and without data`,
+      `${name} is configured to join, but now bootstraps a cluster of ${initialMembers}: start the others with that same list and without data`,
     );
   }
   const isNew = !existsSync(dataDir);
   try {
     const host = { fileSystem: new NodeFileSystem(), random: new SystemRandom() };
     await clearKilledRestore(host.fileSystem, dataDir);
-    return await createDirectory(source, founder, { ...options, ...host });
+    return await createDirectory(source, initialMember, { ...options, ...host });
   } catch (error) {
     // The state of a moment may have been built in the directory.
     if (source.kind === 'moment') await source[Symbol.asyncDispose]();
@@ -96,26 +96,32 @@ export async function restore(
  */
 export async function createDirectory(
   source: Source,
-  founder: Founder,
+  initialMember: InitialMemberOptions,
   restoration: Restoration,
 ): Promise<RestoredBackup> {
   const { fileSystem, random } = restoration;
-  const { dataDir: path, name, memberId, members } = founder;
-  const plan = planCluster(source, founder, restoration.bumpRevision);
+  const { dataDir: path, name, memberId, members } = initialMember;
+  const plan = planCluster(source, initialMember, restoration.bumpRevision);
   const { clusterId, bumpRevision } = plan;
-  const owner = { clusterId, memberId, name, token: founder.initialClusterToken, unpublished: true } as const;
-  const founding = foundingConfiguration(members);
+  const owner = {
+    clusterId,
+    memberId,
+    name,
+    token: initialMember.initialClusterToken,
+    unpublished: true,
+  } as const;
+  const initialConfiguration = bootstrapConfiguration(members);
   let summary: SnapshotSummary | undefined;
   const identity = () => ({ ...owner, ...originOf(source, plan, summary?.revision ?? 0) });
   await DataDirectory.create({ fileSystem, path, identity }, async (parts) => {
-    const description = { ...restoredAt, configuration: founding };
+    const description = { ...restoredAt, configuration: initialConfiguration };
     summary = await writeSnapshot(source, { ...restoration, bumpRevision }, parts.snapshotDirectory, {
       clusterId,
       description,
     });
     const log = await WriteAheadLog.open({ fileSystem, directory: parts.logDirectory, random });
     try {
-      await foundLog(log, founding);
+      await foundLog(log, initialConfiguration);
     } finally {
       await log.close();
     }

@@ -32,7 +32,7 @@ export class DurableLog implements RunObserver {
   logRecovered(member: MemberIdentity, recovered: RecoveredLog): void {
     const found = LogMirror.of(recovered);
     const expected = this.#expected.get(member.id);
-    // Until the core is restored for the first time, the disk may or may not have the founding entry.
+    // Until the core is restored for the first time, the disk may or may not have the bootstrap entry.
     if (expected !== undefined && expected.log.lastIndex > 0) {
       this.#checkHardState(member, recovered.hardState, expected);
       this.#checkEntries(member, found, expected);

@@ -60,7 +60,7 @@ export class LogMirror {
   }
 
   /**
-   * Repeats a change of the log before the core starts: the founding entry, or the completed installation of a
+   * Repeats a change of the log before the core starts: the bootstrap entry, or the completed installation of a
    * snapshot.
    */
   restored(core: RaftCore): void {

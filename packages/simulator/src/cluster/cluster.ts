@@ -69,9 +69,9 @@ export class Cluster {
     this.network.watchMessages((message) => audience.messageSent(message));
     this.#nextHost = plan.members;
     const identities = Array.from({ length: plan.members }, (_, host) => identityOf(host));
-    const founding = foundingConfiguration(identities);
+    const initialConfiguration = bootstrapConfiguration(identities);
     this.members = identities.map((identity) =>
-      this.#createMember(identity, { founding, joinedAt: null, joinedPeers: [] }),
+      this.#createMember(identity, { initialConfiguration, joinedAt: null, joinedPeers: [] }),
     );
     const random = seededRandom(plan.seed, 'balancer');
     this.balancer =
@@ -176,7 +176,11 @@ export class Cluster {
       .filter((address) => address.id !== id)
       .map((address) => ({ id: address.id, urls: address.peerUrls }));
     const identity = { host, id, name: `n${host + 1}` };
-    const member = this.#createMember(identity, { founding: null, joinedAt: known.index, joinedPeers });
+    const member = this.#createMember(identity, {
+      initialConfiguration: null,
+      joinedAt: known.index,
+      joinedPeers,
+    });
     this.members.push(member);
     member.start();
   }
@@ -186,7 +190,7 @@ export class Cluster {
     for (const { core } of this.members) this.#learn(core?.committedConfiguration ?? null);
     const member = this.#createMember(
       { ...identityOf(host), id },
-      { founding: null, joinedAt, joinedPeers },
+      { initialConfiguration: null, joinedAt, joinedPeers },
       spare,
     );
     this.members.push(member);
@@ -268,7 +272,7 @@ export class Cluster {
 
   #createMember(identity: MemberIdentity, origin: Origin, engineHost = identity.host): SimulatedMember {
     const { plan, kernel, trace, audience, engineHostOf, releaseOf, judgeEnd } = this.#parts;
-    const founded = plan.versions === undefined ? 'new' : 'old';
+    const bootstrapped = plan.versions === undefined ? 'new' : 'old';
     return new SimulatedMember({
       identity,
       plan,
@@ -280,7 +284,7 @@ export class Cluster {
       engines: engineHostOf(engineHost),
       random: seededRandom(plan.seed, `member.${engineHost}`),
       origin,
-      release: origin.founding === null ? (releaseOf?.(identity.host) ?? 'new') : founded,
+      release: origin.initialConfiguration === null ? (releaseOf?.(identity.host) ?? 'new') : bootstrapped,
       audience,
       backupOf: this.#parts.backupOf,
       ended: (member, end) => {
@@ -300,7 +304,7 @@ function identityOf(host: number): MemberIdentity {
   return { host, id: toMemberId(BigInt(host + 1)), name: `n${host + 1}` };
 }
 
-export function foundingConfiguration(identities: readonly MemberIdentity[]): Configuration {
+export function bootstrapConfiguration(identities: readonly MemberIdentity[]): Configuration {
   return {
     voters: identities.map((identity) => identity.id),
     outgoingVoters: [],

@@ -52,11 +52,15 @@ export type ProcessEnd = {
   readonly committed?: LoggedConfiguration | null;
 };
 
-/** How a member joined: as a founder of the cluster, or by the configuration at a log index. */
+/** How a member joined: as an initial member of the cluster, or by the configuration at a log index. */
 export type Origin =
-  | { readonly founding: Configuration; readonly joinedAt: null; readonly joinedPeers: readonly [] }
   | {
-      readonly founding: null;
+      readonly initialConfiguration: Configuration;
+      readonly joinedAt: null;
+      readonly joinedPeers: readonly [];
+    }
+  | {
+      readonly initialConfiguration: null;
       readonly joinedAt: LogIndex;
       /** The other members in that configuration. */
       readonly joinedPeers: readonly Peer[];
@@ -342,7 +346,7 @@ export class SimulatedMember {
       identity: owner ?? { clusterId, memberId: id, name, ...joiningOf(origin) },
       segmentMaxBytes: plan.segmentMaxBytes,
       recoveredCacheMaxBytes: plan.logCacheMaxBytes,
-      founding: async () => origin.founding,
+      founding: async () => origin.initialConfiguration,
       openStore: async (directory) => {
         const engine = await this.engines.openIn(fileSystem, directory, process.life);
         return Store.open(engine, {

@@ -141,7 +141,7 @@ function storyOf({ plan, trace, figures }: RunResult): string {
     `  workload ${workload.name}: ${workload.clients} clients, ${workload.keys} keys, deadline ${workload.deadlineMs} ms`,
     ...(plan.versions === undefined
       ? []
-      : [`  founded with version ${plan.versions.old}, delay of the raise ${plan.versions.delayMs} ms`]),
+      : [`  bootstrapped with version ${plan.versions.old}, delay of the raise ${plan.versions.delayMs} ms`]),
     ...features
       .filter(({ name }) => plan[name] !== undefined)
       .map(({ name, flag }) => `  ${flag} ${JSON.stringify(plan[name])}`),

@@ -19,7 +19,7 @@ const pauseMs = 100;
 const boundMs = 10_000;
 const boundElectionTimeouts = 20;
 
-/** Takes the cluster from its founding to the highest version, as its servers and its operator would. */
+/** Takes the cluster from its bootstrap to the highest version, as its servers and its operator would. */
 export class UpgradeDriver {
   readonly figures = { upgrades: 0, rollbacks: 0, raisedUnderFaults: 0 };
   readonly #plan: RunPlan;
@@ -28,7 +28,7 @@ export class UpgradeDriver {
   readonly #random: RandomStream;
   readonly #caller: MemberCaller;
   readonly #versions: { readonly isRaised: boolean } | null;
-  #stage: 'founding' | 'upgrading' | 'upgraded' = 'founding';
+  #stage: 'bootstrapping' | 'upgrading' | 'upgraded' = 'bootstrapping';
   #progress: 'unchecked' | 'checking' | 'shown' = 'unchecked';
 
   constructor(parts: {
@@ -49,10 +49,10 @@ export class UpgradeDriver {
 
   /** Waits until a member has published itself, so that the cluster is no longer new. Nobody is upgraded before that. */
   start(): void {
-    const isFounded = this.#cluster.members.some(
+    const isBootstrapped = this.#cluster.members.some(
       ({ store }) => store !== null && !store.isInstalling && store.memberAttributes().size > 0,
     );
-    if (!isFounded) return this.#caller.after(pauseMs, () => this.start());
+    if (!isBootstrapped) return this.#caller.after(pauseMs, () => this.start());
     this.#stage = 'upgrading';
     if (this.#plan.versions?.old === 1) this.#tryNewerCommand();
   }
@@ -60,11 +60,11 @@ export class UpgradeDriver {
   /** The release with which a member joins. */
   releaseOf(host: number): Release {
     if (this.#stage === 'upgrading') return this.#plan.versions?.joining[host] ?? 'new';
-    return this.#stage === 'founding' && this.#plan.versions !== undefined ? 'old' : 'new';
+    return this.#stage === 'bootstrapping' && this.#plan.versions !== undefined ? 'old' : 'new';
   }
 
   inject(fault: UpgradeFault): void {
-    if (this.#stage === 'founding') return this.#caller.after(pauseMs, () => this.inject(fault));
+    if (this.#stage === 'bootstrapping') return this.#caller.after(pauseMs, () => this.inject(fault));
     if (this.#stage !== 'upgrading') return;
     if (fault.kind === 'raise') {
       return this.#ask('to raise the version', async (replica, call) => {
@@ -86,7 +86,7 @@ export class UpgradeDriver {
   /** Upgrades the remaining members and ends all holds, at the end of the faults. */
   stop(): void {
     if (this.#plan.versions === undefined) return;
-    if (this.#stage === 'founding') return this.#caller.after(pauseMs, () => this.stop());
+    if (this.#stage === 'bootstrapping') return this.#caller.after(pauseMs, () => this.stop());
     this.#stage = 'upgraded';
     if (this.#versions?.isRaised === true) this.figures.raisedUnderFaults = 1;
     for (const member of this.#cluster.members) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { MemberId } from '@quorate/raft';
 import type { RandomStream } from '@quorate/raft/testing';
 import { ReplicaError } from '@quorate/replica';
-import { type Admission, admit, type Asked, findPlace } from '@quorate/replica/internal';
+import { type Admission, admit, type Asked, decideStart } from '@quorate/replica/internal';
 import type { Cluster } from '../cluster/cluster.ts';
 import { clusterId, type SimulatedMember } from '../cluster/simulated-member.ts';
 import type { Trace } from '../kernel/trace.ts';
@@ -29,7 +29,7 @@ export class WipedHost {
     this.#parts = parts;
   }
 
-  /** Resolves when the new member has started. Rejects if it would run with its old id, or found a cluster. */
+  /** Resolves when the new member has started. Rejects if it would run with its old id, or bootstrap a cluster. */
   async return(): Promise<void> {
     const { cluster, random, trace, former, spare } = this.#parts;
     const { host, name, id: memberId } = former.identity;
@@ -37,35 +37,39 @@ export class WipedHost {
     const ids = { clusterId, memberId };
     let isDamaged = random.chance(0.5);
     const { history } = former;
-    const isFounder = !isDamaged && memberId === BigInt(host + 1);
+    const isInitialMember = !isDamaged && memberId === BigInt(host + 1);
     let admittedAs: MemberId | null = null;
     cluster.returning.add(name);
     for (;;) {
       // The process restarts at times, and forgets its admission.
       if (random.chance(0.1)) admittedAs = null;
       const urls = new Set(cluster.members.map(({ identity }) => urlOfHost(identity.host)));
-      const place = await findPlace({
+      const decision = await decideStart({
         ...{ name, peerUrl, admittedAs, heardOf: 0 },
         others: [...urls].filter((url) => url !== peerUrl),
-        founder: isFounder ? ids : null,
+        initialMember: isInitialMember ? ids : null,
         former: isDamaged ? { ...ids, ...(history && { history }) } : null,
         ask: async (url) => this.#ask(url),
       });
-      if (place.kind === 'join') {
-        assert.equal(cluster.memberOf(place.joined.memberId), null, `${name} joins with an id that has run`);
+      if (decision.kind === 'join') {
+        assert.equal(
+          cluster.memberOf(decision.joined.memberId),
+          null,
+          `${name} joins with an id that has run`,
+        );
         trace.story(name, 'returns as a new member');
         cluster.returning.delete(name);
-        cluster.rejoin(host, place.joined, spare);
+        cluster.rejoin(host, decision.joined, spare);
         return;
       }
-      if (place.kind === 'apply') {
-        admittedAs = (await this.#apply(random.pick(place.urls), place.admission)) ?? admittedAs;
-      } else if (place.kind === 'other-history' && history === undefined) {
+      if (decision.kind === 'apply') {
+        admittedAs = (await this.#apply(random.pick(decision.urls), decision.admission)) ?? admittedAs;
+      } else if (decision.kind === 'other-history' && history === undefined) {
         trace.story(name, 'has damaged data without a history id, which the operator moves away');
         isDamaged = false;
       } else {
-        assert(place.kind === 'wait', `${name} decides ${place.kind} beside its cluster`);
-        trace.story(name, String(place.reason));
+        assert(decision.kind === 'wait', `${name} decides ${decision.kind} beside its cluster`);
+        trace.story(name, String(decision.reason));
       }
       await new Promise<void>((resolve) => {
         cluster.afterMs(retryMs, resolve);

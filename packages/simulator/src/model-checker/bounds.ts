@@ -1,7 +1,7 @@
 import type { ReplicationPresetName } from '@quorate/raft';
 
 /**
- * The state in which the search starts. Interesting states may be twenty events away from the founding of a cluster,
+ * The state in which the search starts. Interesting states may be twenty events away from the bootstrap of a cluster,
  * which is too far for a breadth-first search. So the search can also start after a fixed sequence of events.
  *
  * - `founded`: all members have just started for the first time.
@@ -27,7 +27,7 @@ export type Start = (typeof starts)[number];
 export type Bounds = {
   readonly start: Start;
   readonly members: number;
-  /** The highest term in which a member campaigns. The founding configuration is an entry of term 1. */
+  /** The highest term in which a member campaigns. The bootstrap configuration is an entry of term 1. */
   readonly termMax: number;
   /** The number of commands from clients. */
   readonly commands: number;

@@ -20,7 +20,7 @@ export function checkDisk(before: Disk, after: Disk): void {
     after.hardState.term > term || vote === null || after.hardState.vote === vote,
     'one vote a term, also on the disk (section 5.2)',
   );
-  assert(after.log.length > 0, 'the founding entry stays');
+  assert(after.log.length > 0, 'the bootstrap entry stays');
   for (const [position, entry] of after.log.entries()) {
     assert.equal(entry.index, position + 1, 'the log on the disk is contiguous');
   }

@@ -29,7 +29,7 @@ export type MemberEvent =
   | { readonly type: 'transfer-timeout' }
   | { readonly type: 'unreachable'; readonly peer: MemberId };
 
-/** The time since the founding of the cluster, in half election timeouts. */
+/** The time since the bootstrap of the cluster, in half election timeouts. */
 export type Time = number;
 
 /** Describes an event in a few words. */

@@ -9,8 +9,8 @@ test('after a crash, a member has its disk and the writes that reached it', () =
   const runner = new MemberRunner(bounds);
   const [first] = runner.configuration.voters;
   assert(first !== undefined);
-  const founded = runner.found(first);
-  const asking = runner.step(founded, { type: 'campaign' }, 0).member;
+  const bootstrapped = runner.found(first);
+  const asking = runner.step(bootstrapped, { type: 'campaign' }, 0).member;
   assert.equal(asking.core.role.kind, 'pre-candidate');
   const [, other] = runner.configuration.voters;
   assert(other !== undefined);

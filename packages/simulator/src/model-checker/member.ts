@@ -64,7 +64,7 @@ export class MemberRunner {
     };
   }
 
-  /** The first state of a founding member. Its log has the committed configuration. */
+  /** The first state of an initial member. Its log has the committed configuration. */
   found(id: MemberId): Member {
     const { configuration } = this;
     const entry: Entry = { kind: 'configuration', term: 1 as Term, index: 1 as LogIndex, configuration };
@@ -144,7 +144,7 @@ function changeOf(current: Configuration, voters: readonly MemberId[]): Configur
 
 function configurationOf(core: State): Configuration {
   const last = core.configurations.at(-1);
-  assert(last !== undefined, 'every founder has a configuration');
+  assert(last !== undefined, 'every initial member has a configuration');
   return last.configuration;
 }
 

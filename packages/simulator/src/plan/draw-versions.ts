@@ -8,7 +8,7 @@ export type VersionChoice = 'current' | 'mixed' | '1' | '2' | '3' | '4' | '5';
 
 /** The share of seeds that start on an earlier release. */
 const mixedChance = 0.2;
-/** Enough for the founders and the spares of any plan. */
+/** Enough for the initial members and the spares of any plan. */
 const hostsMax = 16;
 
 /** Undefined if all members run this release. The release of version 1 has no mode `nilext`, so that starts on version 2. */

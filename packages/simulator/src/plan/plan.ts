@@ -125,7 +125,7 @@ export type PlanLimits = {
   readonly pendingProposalsMax: number;
 };
 
-/** A cluster that is founded with an earlier release. */
+/** A cluster that is bootstrapped with an earlier release. */
 export type VersionPlan = {
   /** The version of that release. */
   readonly old: 1 | 2 | 3 | 4 | 5;
@@ -215,9 +215,9 @@ export type MemberLimits = {
 /** The parameters of the members, their hosts and the network between them. */
 export type ClusterPlan = {
   readonly seed: number;
-  /** The number of founding members. */
+  /** The number of initial members. */
   readonly members: number;
-  /** The number of hosts without a founding member. */
+  /** The number of hosts without an initial member. */
   readonly spares: number;
   readonly mode: ReplicationPresetName;
   readonly reads: 'read-index' | 'lease';

@@ -29,7 +29,7 @@ test('a member that joins after the check is not part of it', async () => {
   const recorder = new HistoryRecorder(() => undefined);
   const report = ({ explanation }: { readonly explanation: string }) => assert.fail(explanation);
   const recovery = new Recovery({ kernel, trace, cluster, plan, recorder, report });
-  const founders = [...cluster.members];
+  const initialMembers = [...cluster.members];
   kernel.schedule(0, () => recovery.start());
   await quiet.until(() => recovery.isDone);
   const host = cluster.reserveHost() ?? assert.fail();
@@ -42,6 +42,6 @@ test('a member that joins after the check is not part of it', async () => {
   cluster.join(host, added[0] ?? assert.fail());
   assert.deepEqual(
     cluster.members.map((member) => recovery.includes(member)),
-    [...founders.map(() => true), false],
+    [...initialMembers.map(() => true), false],
   );
 });

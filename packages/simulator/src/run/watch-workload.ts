@@ -55,7 +55,7 @@ export class WatchWorkload implements Workload {
   start(): void {
     const { watch, workload, members, spares } = this.#plan;
     const programs = new Programs(this.#parts);
-    // They must find a member even if all founders have been replaced.
+    // They must find a member even if all initial members have been replaced.
     const hosts = Array.from({ length: members + spares }, (_, host) => host);
     for (let number = 0; number * 2 < watch.clients; number += 1) {
       const name = `w${number}`;

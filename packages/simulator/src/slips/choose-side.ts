@@ -38,9 +38,9 @@ export function chooseSide(judge: CopyJudge, keeps: 'real' | 'copies'): Side | n
       isOfSide &&
       !isRival &&
       !isMajority(lagging).includes(true) &&
-      !chosen.has(volume.founder.host)
+      !chosen.has(volume.initialMember.host)
     )
-      chosen.set(volume.founder.host, [volume, record]);
+      chosen.set(volume.initialMember.host, [volume, record]);
   }
   if (isMajority([...chosen.values()].map(([, record]) => record)).includes(false)) return null;
   return {

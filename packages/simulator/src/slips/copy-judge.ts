@@ -78,8 +78,8 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
   }
 
   mounted(volume: Volume): void {
-    const before = this.#mounted.get(volume.founder.host) ?? volume;
-    this.#mounted.set(volume.founder.host, volume);
+    const before = this.#mounted.get(volume.initialMember.host) ?? volume;
+    this.#mounted.set(volume.initialMember.host, volume);
     this.recordOf(volume).refusal = null;
     if (before === volume) return;
     this.#changedAtUs = this.#world.kernel.nowUs;
@@ -233,7 +233,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
         return met.some((other) => areApart(last, other) || repeatTerm(last, other));
       case 'damaged': {
         const hasTwin = [...this.#records.keys()].some(
-          (other) => other !== volume && other.founder.host === volume.founder.host,
+          (other) => other !== volume && other.initialMember.host === volume.initialMember.host,
         );
         return isSetBack || (hasTwin && met.some((other) => contains(other, committed)));
       }

@@ -52,7 +52,7 @@ export class CopyOperator {
 
   async #takeCopies({ hosts, taken }: OldCopies, real: readonly Volume[]): Promise<readonly Volume[]> {
     const take = async (original: Volume): Promise<Volume> => {
-      const copy = this.#control.newVolume(original.setup, original.founder.host, 'copy');
+      const copy = this.#control.newVolume(original.setup, original.initialMember.host, 'copy');
       this.#parts.world.trace.story('operator', `copies the volume ${original.name}`);
       this.#parts.judge.copies(original, copy);
       await copy.copyFrom(original);
@@ -85,7 +85,7 @@ export class CopyOperator {
     copies: readonly Volume[],
   ): Promise<void> {
     const { random } = this.#parts.world;
-    const rest = real.filter(({ founder }) => !hosts.includes(founder.host));
+    const rest = real.filter(({ initialMember }) => !hosts.includes(initialMember.host));
     // A member that stops early lacks the last writes. If the others run, each host runs until it gets its copy.
     for (const host of others === 'run' ? [] : random.shuffled(this.#parts.hosts)) {
       host.stop();
@@ -115,7 +115,9 @@ export class CopyOperator {
     const { world, hosts, judge, client, backup } = this.#parts;
     world.trace.story('operator', `keeps the data of ${volumes.map(({ name }) => name).join(', ')}`);
     const rest = real
-      .filter(({ founder }) => !volumes.some((volume) => volume.founder.host === founder.host))
+      .filter(
+        ({ initialMember }) => !volumes.some((volume) => volume.initialMember.host === initialMember.host),
+      )
       .map((volume) => this.#control.hostOf(volume).volume ?? volume);
     for (const host of hosts) host.stop();
     await this.#control.start(world.random.shuffled(volumes), [0]);
@@ -132,7 +134,7 @@ export class CopyOperator {
         return client.served.has(volume) || needsOperator();
       });
       if (!needsOperator()) continue;
-      const empty = this.#control.newVolume(volume.setup, volume.founder.host, 'empty');
+      const empty = this.#control.newVolume(volume.setup, volume.initialMember.host, 'empty');
       empty.isReplacement = true;
       this.#control.hostOf(empty).start(empty);
     }

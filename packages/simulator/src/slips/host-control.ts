@@ -28,7 +28,7 @@ export class HostControl {
       name,
       clusterId,
       tokenHash: 1n,
-      founders: foundersOf(
+      initialMembers: initialMembersOf(
         this.#hosts.map((_, host) => host),
         0,
       ),
@@ -67,13 +67,13 @@ export class HostControl {
   }
 
   newVolume(setup: Setup, host: number, name: string): Volume {
-    const founder = setup.founders.find((each) => each.host === host);
-    assert(founder !== undefined);
-    return new Volume(this.#world.plan, setup, founder, `${name}-${founder.name}`);
+    const initialMember = setup.initialMembers.find((each) => each.host === host);
+    assert(initialMember !== undefined);
+    return new Volume(this.#world.plan, setup, initialMember, `${name}-${initialMember.name}`);
   }
 
-  hostOf({ founder }: Volume): SlipHost {
-    const host = this.#hosts[founder.host];
+  hostOf({ initialMember }: Volume): SlipHost {
+    const host = this.#hosts[initialMember.host];
     assert(host !== undefined);
     return host;
   }
@@ -116,6 +116,6 @@ export class HostControl {
   }
 }
 
-export function foundersOf(hosts: readonly number[], idOffset: number): Setup['founders'] {
+export function initialMembersOf(hosts: readonly number[], idOffset: number): Setup['initialMembers'] {
   return hosts.map((host) => ({ host, id: toMemberId(BigInt(idOffset + host + 1)), name: `n${host + 1}` }));
 }

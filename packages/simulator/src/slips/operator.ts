@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Replica } from '@quorate/replica';
 import { clusterId } from '../cluster/simulated-member.ts';
 import type { Beginning, Swap } from '../plan/draw-slips.ts';
-import { foundersOf, HostControl } from './host-control.ts';
+import { initialMembersOf, HostControl } from './host-control.ts';
 import type { SlipBackup } from './slip-backup.ts';
 import type { SlipClient } from './slip-client.ts';
 import type { SlipHost } from './slip-host.ts';
@@ -95,7 +95,7 @@ export class Operator {
         await this.#control.establish(first);
         return this.#swap(first, slips, this.#control.setUp('second'), slips.second);
       case 'reused-addresses': {
-        const founders = foundersOf(
+        const initialMembers = initialMembersOf(
           slips.hosts.toSorted((one, other) => one - other),
           100,
         );
@@ -103,7 +103,7 @@ export class Operator {
         return this.#swap(
           first,
           slips,
-          { ...this.#control.setUp('second'), ...ids, founders, tokenHash: 2n },
+          { ...this.#control.setUp('second'), ...ids, initialMembers, tokenHash: 2n },
           'bootstrap',
         );
       }
@@ -138,7 +138,9 @@ export class Operator {
       host.stop();
       await this.#control.pause([0, 0, 0, 200]);
     }
-    const others = first.filter(({ founder }) => !swap.areOthersDown && !swap.hosts.includes(founder.host));
+    const others = first.filter(
+      ({ initialMember }) => !swap.areOthersDown && !swap.hosts.includes(initialMember.host),
+    );
     const [second] = await Promise.all([
       this.#begin(setup, swap.hosts, beginning),
       this.#control.start(others, [0, 300, 1500]),
@@ -166,7 +168,7 @@ export class Operator {
 
   async #wipeOne(volumes: readonly Volume[]): Promise<void> {
     const wiped = this.#world.random.pick(volumes);
-    const empty = this.#control.newVolume(wiped.setup, wiped.founder.host, 'wiped');
+    const empty = this.#control.newVolume(wiped.setup, wiped.initialMember.host, 'wiped');
     this.#control.hostOf(empty).start(empty);
     await this.#control.establish(volumes.map((volume) => (volume === wiped ? empty : volume)));
   }
@@ -219,7 +221,7 @@ export class Operator {
     if (!hasStopped() && isWitnessed) {
       report({
         property: 'rollback',
-        explanation: `${copy.founder.name} serves again with an earlier volume`,
+        explanation: `${copy.initialMember.name} serves again with an earlier volume`,
       });
     }
     this.#client.isWriting = true;

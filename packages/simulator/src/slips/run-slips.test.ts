@@ -32,7 +32,7 @@ test('a volume that returns to a second bootstrap stops its member, and both his
   assert.equal((await run(slip)).story, story, 'the same plan gives the same story');
 });
 
-test('an empty founder learns from the greeting that it has run before', async () => {
+test('an empty initial member learns from the greeting that it has run before', async () => {
   const { histories, story } = await run(
     { kind: 'missing-volumes', ...everyHost, hosts: [2], areOthersDown: false },
     true,

@@ -49,7 +49,7 @@ export class SlipClient {
       this.isWriting && random.chance(0.6) ? this.#write(volume, replica) : this.#read(volume, replica);
     void call.catch((error: unknown) => {
       if (!(error instanceof ReplicaError)) throw error;
-      this.#world.trace.detail('client', () => `gets ${error.code} from ${volume.founder.name}`);
+      this.#world.trace.detail('client', () => `gets ${error.code} from ${volume.initialMember.name}`);
     });
   }
 
@@ -59,7 +59,7 @@ export class SlipClient {
     const flags = { prevKv: false, ignoreValue: false, ignoreLease: false };
     const put = { key: toBytes(key), value: toBytes(volume.name), lease: 0n, ...flags };
     await replica.propose({ $case: 'put', put }, { ...callOf(replica), author: rootAuthor });
-    this.#world.trace.detail('client', () => `has written ${key} at ${volume.founder.name}`);
+    this.#world.trace.detail('client', () => `has written ${key} at ${volume.initialMember.name}`);
     this.#judge.acknowledged(key);
     this.#written.set(volume, this.writtenAt([volume]) + 1);
   }

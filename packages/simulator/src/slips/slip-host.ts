@@ -5,7 +5,7 @@ import { setAsideMember } from '@quorate/storage/internal';
 import { Audience, type RunObserver } from '../cluster/run-observer.ts';
 import { type MemberParts, SimulatedMember } from '../cluster/simulated-member.ts';
 import { Life } from '../host/life.ts';
-import { type AskedHost, PlaceSearch } from './place-search.ts';
+import { type AskedHost, StartSearch } from './start-search.ts';
 import type { SlipWorld } from './slip-world.ts';
 import { dataPath, type Volume } from './volume.ts';
 
@@ -85,7 +85,7 @@ export class SlipHost implements AskedHost {
     this.stop();
     this.#volume = volume;
     this.#watcher.mounted?.(volume);
-    this.#world.trace.story('operator', `starts ${volume.founder.name} with the volume ${volume.name}`);
+    this.#world.trace.story('operator', `starts ${volume.initialMember.name} with the volume ${volume.name}`);
     this.#seekAfter(0, volume, null);
   }
 
@@ -114,7 +114,7 @@ export class SlipHost implements AskedHost {
     process.life.after(delayMs * 1000, () => {
       const found = this.#findOwner(process, volume, loss).catch((error: unknown) => {
         if (!volume.hasFailed || !isDiskError(error)) throw error;
-        this.#world.trace.story(volume.founder.name, `ends itself while starting: ${error.message}`);
+        this.#world.trace.story(volume.initialMember.name, `ends itself while starting: ${error.message}`);
         volume.disk.killProcesses();
         return null;
       });
@@ -138,13 +138,13 @@ export class SlipHost implements AskedHost {
       kernel,
       life,
       trace,
-      who: volume.founder.name,
+      who: volume.initialMember.name,
       reached: () => undefined,
     });
     const former = await ownerOf(fileSystem);
     if (former !== null && loss === null) return former;
     process.answer = withoutMember(volume.setup.clusterId, former !== null);
-    const search = new PlaceSearch({ world, hosts, volume, life, former });
+    const search = new StartSearch({ world, hosts, volume, life, former });
     const owner = await search.run();
     this.#keptVolume = search.hasMetOtherHistory ? volume : null;
     if (owner === null || former === null) return owner;
@@ -157,14 +157,14 @@ export class SlipHost implements AskedHost {
 
   #run(volume: Volume, owner: Identity): void {
     const { plan, slips, kernel, trace, network, random } = this.#world;
-    const { host, name } = volume.founder;
+    const { host, name } = volume.initialMember;
     const member = new SimulatedMember({
       ...{ plan, kernel, trace, network, random, owner },
       identity: { host, name, id: owner.memberId },
       disk: volume.disk,
       engines: volume.engines,
       skew: { rate: plan.clockRates[host] ?? 1, leapMs: 0, wallOffsetMs: 0 },
-      origin: { founding: volume.founding, joinedAt: null, joinedPeers: [] },
+      origin: { initialConfiguration: volume.initialConfiguration, joinedAt: null, joinedPeers: [] },
       release: 'new',
       backupOf: this.#backupOf,
       audience: new Audience(this.#watcher.starts(volume, owner, this)),

@@ -87,12 +87,12 @@ export class SlipJudge implements VolumeWatcher, ClientWatcher {
       .flatMap(([, { committed }]) => committed ?? [])
       .toSorted((one, other) => other.index - one.index);
     const members = latest === undefined ? [] : membersOf(latest.configuration);
-    const present = dossiers.filter(([{ founder }, { copies, memberId }]) => {
-      // Founding members have the same ids in every history.
-      const isOwn = copies.history === history || memberId !== founder.id;
+    const present = dossiers.filter(([{ initialMember }, { copies, memberId }]) => {
+      // Initial members have the same ids in every history.
+      const isOwn = copies.history === history || memberId !== initialMember.id;
       return isOwn && members.some((id) => id === memberId);
     });
-    return [...new Map([...own, ...present].map(([volume]) => [volume.founder.host, volume])).values()];
+    return [...new Map([...own, ...present].map(([volume]) => [volume.initialMember.host, volume])).values()];
   }
 
   /** The volumes on which a member has stopped with this code. */

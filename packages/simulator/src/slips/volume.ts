@@ -4,7 +4,7 @@ import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import { foundLog } from '@quorate/replica';
 import { DataDirectory, type Identity, SnapshotDirectory, WriteAheadLog } from '@quorate/storage';
 import { MemoryFileSystem } from '@quorate/storage/testing';
-import { foundingConfiguration } from '../cluster/cluster.ts';
+import { bootstrapConfiguration } from '../cluster/cluster.ts';
 import { durableMemoryMedium, EngineHost, volatileMedium } from '../cluster/engine-host.ts';
 import type { MemberIdentity } from '../cluster/run-observer.ts';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
@@ -17,14 +17,14 @@ export type Setup = {
   readonly name: string;
   readonly clusterId: bigint;
   readonly tokenHash: bigint;
-  readonly founders: readonly MemberIdentity[];
+  readonly initialMembers: readonly MemberIdentity[];
 };
 
 /** The disk and the engine with one data directory. The operator mounts it on one host, and takes it away again. */
 export class Volume {
   readonly name: string;
   readonly setup: Setup;
-  readonly founder: MemberIdentity;
+  readonly initialMember: MemberIdentity;
   readonly disk: SimulatedDisk;
   readonly engines: EngineHost;
   /** What the operator has done to the data. */
@@ -36,24 +36,30 @@ export class Volume {
   readonly #random: RandomStream;
 
   /** `name` must be unique in the run, because it chooses the random numbers. */
-  constructor(plan: RunPlan, setup: Setup, founder: MemberIdentity, name: string) {
+  constructor(plan: RunPlan, setup: Setup, initialMember: MemberIdentity, name: string) {
     this.name = name;
     this.setup = setup;
-    this.founder = founder;
+    this.initialMember = initialMember;
     this.#random = seededRandom(plan.seed, `slips.volume.${name}`);
     this.disk = new SimulatedDisk(plan.disk, this.#random);
     const medium = plan.engine === 'memory' ? volatileMedium() : durableMemoryMedium();
     this.engines = new EngineHost(medium, this.#random);
   }
 
-  get founding(): Configuration {
-    return foundingConfiguration(this.setup.founders);
+  get initialConfiguration(): Configuration {
+    return bootstrapConfiguration(this.setup.initialMembers);
   }
 
-  /** The identity of a founding member that has not run yet. */
+  /** The identity of an initial member that has not run yet. */
   get newIdentity(): Identity {
     const { clusterId, tokenHash } = this.setup;
-    return { clusterId, tokenHash, memberId: this.founder.id, name: this.founder.name, unpublished: true };
+    return {
+      clusterId,
+      tokenHash,
+      memberId: this.initialMember.id,
+      name: this.initialMember.name,
+      unpublished: true,
+    };
   }
 
   /** Fills this empty volume with what another one has at this moment, as a snapshot of a virtual machine does. */
@@ -83,7 +89,7 @@ export class Volume {
     const origin = { sourceId, sourceRevision: revision, startRevision: revision, replaces: [] };
     const identity = { ...this.newIdentity, clusterId, origin };
     await DataDirectory.create({ fileSystem, path: dataPath, identity }, async (parts) => {
-      const description = { index: toLogIndex(1), term: toTerm(1), configuration: this.founding };
+      const description = { index: toLogIndex(1), term: toTerm(1), configuration: this.initialConfiguration };
       const snapshots = await SnapshotDirectory.open(fileSystem, parts.snapshotDirectory);
       const writer = await snapshots.create({ clusterId, description });
       const restoration = { appliedIndex: 1, appliedTerm: 1, bumpRevision: 0, markCompacted: false };
@@ -94,7 +100,7 @@ export class Volume {
         directory: parts.logDirectory,
         random: this.#random,
       });
-      await foundLog(log, this.founding);
+      await foundLog(log, this.initialConfiguration);
       await log.close();
       return formatVersion;
     });

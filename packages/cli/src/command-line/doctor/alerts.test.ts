@@ -186,7 +186,7 @@ test('doctor forgets what is over, and passes what is within the limits', async 
   assert.deepEqual(condition({}), []);
 });
 
-test('doctor reports a list with which a wiped member could found a second cluster', () => {
+test('doctor reports a list with which a wiped member could bootstrap a second cluster', () => {
   assert.deepEqual(condition({ listsNoPeer: true }), ['settings']);
 });
 

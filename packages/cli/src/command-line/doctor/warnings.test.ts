@@ -51,7 +51,7 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'server/src/fronts/http/http-server.ts': [recurs],
   'server/src/fronts/memcached/connection.ts': [recurs],
   'server/src/lifecycle/announce.ts': ['tls'],
-  'server/src/lifecycle/backup/founding-guard.ts': ['backup', 'backup'],
+  'server/src/lifecycle/backup/bootstrap-guard.ts': ['backup', 'backup'],
   'server/src/lifecycle/joining/replace-member.ts': [down, event],
   'server/src/lifecycle/repairing-server.ts': [down, down, down],
   'server/src/network/listen/descriptor-reserve.ts': [recurs],

@@ -5,7 +5,7 @@ import type { ClusterRevision, Watcher } from './watcher.ts';
 
 /**
  * Finds the watchers of a stream whose revisions belong to another history, because the cluster was restored from a
- * backup or founded anew. Such a watcher would wait for a revision that means something else now, and miss all before it.
+ * backup or bootstrapped anew. Such a watcher would wait for a revision that means something else now, and miss all before it.
  *
  * Another cluster id proves that, and so does another generation of `ClusterGuard`. Servers without history ids may only show
  * a lower revision. That is no proof, because the member may lag behind: a linearizable read decides, one for many watchers.

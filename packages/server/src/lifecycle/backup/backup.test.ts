@@ -169,10 +169,10 @@ describe('opening', () => {
 });
 
 describe('restoring', () => {
-  const founding = ['n1', 'n2', 'n3'].map((name) => ({ name, peerUrl: `http://${name}:2380` }));
+  const initialMembers = ['n1', 'n2', 'n3'].map((name) => ({ name, peerUrl: `http://${name}:2380` }));
 
   function options(fileSystem: FileSystem, changes: Partial<RestoreOptions> = {}): RestoreOptions {
-    const { clusterId, members } = clusterIdentity('token', founding);
+    const { clusterId, members } = clusterIdentity('token', initialMembers);
     const own = members.find(({ name }) => name === 'n1');
     assert.ok(own !== undefined);
     return {
@@ -203,7 +203,7 @@ describe('restoring', () => {
     return store;
   }
 
-  test('creates a founding member of another cluster, with the same keys', async () => {
+  test('creates an initial member of another cluster, with the same keys', async () => {
     const { fileSystem } = await newDisk();
     const member = await memberWith(20);
     await saveBackup(fileSystem, file, openBackup(member).bytes);
@@ -211,7 +211,7 @@ describe('restoring', () => {
     const restored = await restoreBackup(options(fileSystem, { progress: (part) => portions.push(part) }));
     assert.equal(restored.keys, 20);
     assert.equal(restored.revision, member.store.revision);
-    assert.notEqual(restored.clusterId, clusterIdentity('token', founding).clusterId);
+    assert.notEqual(restored.clusterId, clusterIdentity('token', initialMembers).clusterId);
     assert.ok(portions.every((part) => part > 0 && part <= 1));
     const store = await restoredStore(fileSystem);
     assert.deepEqual([store.appliedIndex, store.appliedTerm], [1, 1]);

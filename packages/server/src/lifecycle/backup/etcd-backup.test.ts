@@ -9,7 +9,7 @@ import { clusterIdentity } from '../../configuration/cluster-identity.ts';
 import { restoreBackup, type RestoredBackup } from './restore-backup.ts';
 
 const snapshot = realSnapshot('3.7');
-const founding = ['n1', 'n2'].map((name) => ({ name, peerUrl: `http://${name}:2380` }));
+const initialMembers = ['n1', 'n2'].map((name) => ({ name, peerUrl: `http://${name}:2380` }));
 
 function restore(
   fileSystem: FileSystem,
@@ -17,7 +17,7 @@ function restore(
   name: string,
   bumpRevision = 0,
 ): Promise<RestoredBackup> {
-  const { clusterId, members } = clusterIdentity('token', founding);
+  const { clusterId, members } = clusterIdentity('token', initialMembers);
   const own = members.find((member) => member.name === name);
   assert.ok(own !== undefined);
   const member = { dataDir: `/${name}`, name, memberId: own.id };
@@ -34,7 +34,7 @@ async function writtenBy(fileSystem: FileSystem, name: string) {
   return { summary, digest: file.digest };
 }
 
-test('founding members get the same bytes, from a snapshot of etcd or its data directory', async () => {
+test('initial members get the same bytes, from a snapshot of etcd or its data directory', async () => {
   const { fileSystem } = await diskWith({
     '/saved': snapshot,
     '/etcd/member/snap/db': snapshot.subarray(0, -32),

@@ -1,20 +1,20 @@
 import type { SnapshotHeader } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 
-/** The ids that a list of founding members and a token give. */
-export type Founders = Pick<ServerConfiguration, 'clusterId' | 'members'>;
+/** The ids that a list of initial members and a token give. */
+export type BootstrapIds = Pick<ServerConfiguration, 'clusterId' | 'members'>;
 
 /** Whose backup is looked for. */
 export type Search = {
-  readonly founders: Founders;
+  readonly initialMembers: BootstrapIds;
   /** Set if their cluster runs. Then only what began before it counts, and nothing with its history id. */
-  readonly running?: { readonly foundedMs: number; readonly historyId: bigint | undefined };
+  readonly running?: { readonly bootstrappedMs: number; readonly historyId: bigint | undefined };
   readonly signal: AbortSignal;
   /** Called whenever the bucket or the folder has answered. */
   readonly answered?: () => void;
 };
 
-/** A backup with writes that an empty cluster of these founders lacks. */
+/** A backup with writes that an empty cluster of these initial members lacks. */
 export type OwnBackup = {
   readonly kind: 'url' | 'file';
   /** Holds no secret. */
@@ -33,8 +33,11 @@ export const emptyRevision = 1;
  * Whether a snapshot has their cluster id, or one of them as a member. A member's id follows from its name, its peer URL and
  * the token, so it outlasts a restore, a recovery and changes to the rest of the list.
  */
-export function isOfFounders({ clusterId, description }: SnapshotHeader, founders: Founders): boolean {
-  const isFounder = ({ id }: { readonly id: bigint }): boolean =>
-    founders.members.some((one) => one.id === id);
-  return clusterId === founders.clusterId || description.configuration.addresses.some(isFounder);
+export function isOfInitialMembers(
+  { clusterId, description }: SnapshotHeader,
+  initialMembers: BootstrapIds,
+): boolean {
+  const isInitialMember = ({ id }: { readonly id: bigint }): boolean =>
+    initialMembers.members.some((one) => one.id === id);
+  return clusterId === initialMembers.clusterId || description.configuration.addresses.some(isInitialMember);
 }

@@ -1,6 +1,6 @@
 import { openSource } from '@quorate/backup/internal/source';
 import type { FileSystem } from '@quorate/storage';
-import { createDirectory, type Founder, type RestoredBackup } from '../restore.ts';
+import { createDirectory, type InitialMemberOptions, type RestoredBackup } from '../restore.ts';
 
 export type { RestoredBackup };
 
@@ -9,10 +9,10 @@ export type RestoreOptions = {
   /** A snapshot of Quorate or of etcd, or the database or data directory of an etcd that has stopped cleanly. */
   readonly file: string;
   /**
-   * The member, and the founding members of the new cluster. All of them must restore the same file with the same
+   * The member, and the initial members of the new cluster. All of them must restore the same file with the same
    * options.
    */
-  readonly configuration: Founder;
+  readonly configuration: InitialMemberOptions;
   readonly random: { integer(bound: number): number };
   /** The number by which the revision is raised. If it is not 0, the history is compacted, too. */
   readonly bumpRevision: number;
@@ -21,7 +21,7 @@ export type RestoreOptions = {
 };
 
 /**
- * Creates the data directory of a founding member whose new cluster starts with the content of a snapshot.
+ * Creates the data directory of an initial member whose new cluster starts with the content of a snapshot.
  *
  * Rejects with a StorageError or a SnapshotError, and then leaves the directory empty, if the disk allows it.
  */

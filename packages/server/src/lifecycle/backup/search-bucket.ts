@@ -7,12 +7,12 @@ import {
   chainPrefix,
   chainStartMs,
   clusterPrefix,
-  foundersPrefix,
+  bootstrapRecordPrefix,
   historiesPrefix,
   historyOf,
   type ListOptions,
   objectName,
-  parseFoundersRecord,
+  parseBootstrapRecord,
   parseHistoryRecord,
   parseObjectName,
   parseRecordName,
@@ -22,7 +22,7 @@ import {
   undisputed,
 } from '@quorate/backup/internal';
 import { SnapshotFileDecoder, type SnapshotHeader, StorageError } from '@quorate/storage';
-import { emptyRevision, isOfFounders, type OwnBackup, type Search } from './own-backup.ts';
+import { emptyRevision, isOfInitialMembers, type OwnBackup, type Search } from './own-backup.ts';
 
 type Source = { readonly bucket: Bucket; readonly sealer: Sealer };
 
@@ -32,16 +32,16 @@ const segmentsMax = 1_000;
 const clustersAtOnce = 8;
 
 /**
- * Looks for a backup of the founders' cluster, or of one that was restored or recovered from it (FORMAT.md of the backup,
- * "Founders"). It never lists a whole chain, which takes seconds. Rejects with a BucketError.
+ * Looks for a backup of the initial members' cluster, or of one that was restored or recovered from it (FORMAT.md of the backup,
+ * "Bootstrap records"). It never lists a whole chain, which takes seconds. Rejects with a BucketError.
  */
 export async function searchBucket(source: Source, search: Search): Promise<OwnBackup | null> {
   const scan = new BucketScan(source, search);
-  const { clusterId: foundersId } = search.founders;
+  const { clusterId: bootstrapId } = search.initialMembers;
   const [clusters, restores, named] = await Promise.all([
     scan.list('', parseCluster, { folders: true }),
     scan.list(restoresPrefix, parseRecordName),
-    scan.list(foundersPrefix(foundersId), parseFoundersRecord),
+    scan.list(bootstrapRecordPrefix(bootstrapId), parseBootstrapRecord),
   ]);
   const newestOf = async (ids: readonly bigint[]): Promise<OwnBackup | null> => {
     const own = [...reachable(restores, ids, 'later')].filter((id) => clusters.includes(id));
@@ -56,12 +56,12 @@ export async function searchBucket(source: Source, search: Search): Promise<OwnB
     }
     return null;
   };
-  const known = [foundersId, ...named.map(({ clusterId }) => clusterId)];
+  const known = [bootstrapId, ...named.map(({ clusterId }) => clusterId)];
   let found = await newestOf(known);
   const others = clusters.filter((id) => !known.includes(id));
   for (let at = 0; found === null && at < others.length; at += clustersAtOnce) {
     const some = others.slice(at, at + clustersAtOnce);
-    const verdicts = await Promise.all(some.map(async (id) => scan.hasFounder(id)));
+    const verdicts = await Promise.all(some.map(async (id) => scan.hasInitialMember(id)));
     found = await newestOf(some.filter((_, index) => verdicts[index]));
   }
   return found;
@@ -113,13 +113,13 @@ class BucketScan {
     return emptyRevision;
   }
 
-  /** Whether the newest snapshot of a cluster has one of the founders as a member. */
-  async hasFounder(clusterId: bigint): Promise<boolean> {
+  /** Whether the newest snapshot of a cluster has one of the initial members as a member. */
+  async hasInitialMember(clusterId: bigint): Promise<boolean> {
     for (const chain of await this.#chainsOf(clusterId)) {
       const snapshot = await this.#newestSnapshot(chain);
       if (snapshot === undefined) continue;
       const header = await this.#headerOf(objectName(snapshot));
-      return header !== null && isOfFounders(header, this.#search.founders);
+      return header !== null && isOfInitialMembers(header, this.#search.initialMembers);
     }
     return false;
   }
@@ -134,7 +134,7 @@ class BucketScan {
       .reverse();
     const { running } = this.#search;
     if (running === undefined) return chains;
-    const earlier = chains.filter(({ chain }) => chainStartMs(chain) < running.foundedMs);
+    const earlier = chains.filter(({ chain }) => chainStartMs(chain) < running.bootstrappedMs);
     if (earlier.length === 0 || running.historyId === undefined) return earlier;
     const records = await this.list(historiesPrefix(clusterId), parseHistoryRecord);
     return earlier.filter((chain) => historyOf(records, chain) !== running.historyId);

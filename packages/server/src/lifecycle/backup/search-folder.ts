@@ -2,9 +2,9 @@ import { resolve } from 'node:path';
 import { listIfDirectory, openBackupFile, readFileHead } from '@quorate/backup/internal/files';
 import { type FileSystem, StorageError } from '@quorate/storage';
 import { madeAt } from './backup-schedule.ts';
-import { emptyRevision, isOfFounders, type OwnBackup, type Search } from './own-backup.ts';
+import { emptyRevision, isOfInitialMembers, type OwnBackup, type Search } from './own-backup.ts';
 
-/** Looks for the newest snapshot of the founders' cluster in a `backup-dir`. Rejects if the folder cannot be read. */
+/** Looks for the newest snapshot of the initial members' cluster in a `backup-dir`. Rejects if the folder cannot be read. */
 export async function searchFolder(
   fileSystem: FileSystem,
   directory: string,
@@ -15,7 +15,7 @@ export async function searchFolder(
     .filter((name) => /^[^.].*\.snapshot$/.test(name))
     .map((name) => ({ name, madeMs: madeAt(name.slice(0, name.lastIndexOf('-')), name) }))
     // The names have whole seconds.
-    .filter(({ madeMs }) => running === undefined || (madeMs ?? Infinity) + 1_000 <= running.foundedMs)
+    .filter(({ madeMs }) => running === undefined || (madeMs ?? Infinity) + 1_000 <= running.bootstrappedMs)
     .toSorted((a, b) => (b.madeMs ?? 0) - (a.madeMs ?? 0));
   for (const { name } of files) {
     signal.throwIfAborted();
@@ -29,7 +29,7 @@ export async function searchFolder(
 async function examine(
   fileSystem: FileSystem,
   path: string,
-  { founders, running }: Search,
+  { initialMembers, running }: Search,
 ): Promise<OwnBackup | null> {
   const file = await openBackupFile(fileSystem, path).catch((error: unknown) => {
     // Nothing can be restored from such a file, and nothing says whose it is.
@@ -38,7 +38,7 @@ async function examine(
   });
   if (file === null) return null;
   try {
-    const head = isOfFounders(file.header, founders) ? await readFileHead(file) : null;
+    const head = isOfInitialMembers(file.header, initialMembers) ? await readFileHead(file) : null;
     if (head === null || head.revision <= emptyRevision) return null;
     if (head.historyId !== undefined && head.historyId === running?.historyId) return null;
     const { clusterId } = file.header;

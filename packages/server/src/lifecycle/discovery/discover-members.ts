@@ -4,7 +4,7 @@ import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Clock } from '@quorate/replica';
 import { clusterIdentity } from '../../configuration/cluster-identity.ts';
 import { MalformedValue } from '../../configuration/configuration-error.ts';
-import { type FoundingMember, foundingMembersMax } from '../../configuration/founding-members.ts';
+import { type InitialMember, initialMembersMax } from '../../configuration/initial-members.ts';
 import { type HostAddress, parseAdvertisedUrl, parseUrl } from '../../configuration/network-address.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ServerError } from '../../server-error.ts';
@@ -24,7 +24,7 @@ export const discoveryTimeoutMs = 10_000;
  * other configuration unchanged, after it has checked that its `peerUrlAlias` is the address in `initial-cluster`.
  *
  * etcd does not need the names of the other members, but here the member ids are derived from names, which must be
- * equal on all founding members. So the founding name of each member is `HOST:PORT` from its record. `name` is
+ * equal on all initial members. So the initial name of each member is `HOST:PORT` from its record. `name` is
  * published when the member runs. If the member joins an existing cluster, it only asks the members that were found,
  * and need not be among them.
  *
@@ -63,10 +63,10 @@ async function findMembers(
   discovery: Discovery,
   isSecure: boolean,
   dns: Dns,
-): Promise<readonly FoundingMember[]> {
+): Promise<readonly InitialMember[]> {
   const wanted = recordName(isSecure, discovery);
   const unwanted = recordName(!isSecure, discovery);
-  const members = new Map<string, FoundingMember>();
+  const members = new Map<string, InitialMember>();
   for (const { host, port } of await ask(wanted, async () => dns.services(wanted))) {
     const bareHost = host.replace(/\.$/, '');
     // An empty host means that the service does not exist (RFC 2782).
@@ -74,8 +74,8 @@ async function findMembers(
     const peerUrl = peerUrlOf(isSecure, bareHost, port, wanted);
     members.set(peerUrl, { name: peerUrl.replace(/^https?:\/\//, ''), peerUrl });
   }
-  if (members.size > foundingMembersMax) {
-    throw failure(`${wanted} names ${members.size} members; a cluster has at most ${foundingMembersMax}`);
+  if (members.size > initialMembersMax) {
+    throw failure(`${wanted} names ${members.size} members; a cluster has at most ${initialMembersMax}`);
   }
   if (members.size > 0) {
     return [...members.values()].sort((left, right) => (left.name < right.name ? -1 : 1));
@@ -101,10 +101,10 @@ function peerUrlOf(isSecure: boolean, host: string, port: number, name: string):
 
 /** Finds this member by its URL, or else, like etcd, by the IP address and port of its URL. */
 async function findOwn(
-  members: readonly FoundingMember[],
+  members: readonly InitialMember[],
   { initialAdvertisePeerUrls: [advertised = ''] }: ServerConfiguration,
   dns: Dns,
-): Promise<FoundingMember> {
+): Promise<InitialMember> {
   const named = members.find(({ peerUrl }) => peerUrl === advertised);
   if (named !== undefined) return named;
   const address = parseUrl(advertised);
@@ -123,11 +123,11 @@ async function findOwn(
 /** The members whose URLs have the port and one of the IP addresses of `address`. */
 async function membersAt(
   { host, port }: HostAddress,
-  members: readonly FoundingMember[],
+  members: readonly InitialMember[],
   dns: Dns,
-): Promise<readonly FoundingMember[]> {
+): Promise<readonly InitialMember[]> {
   const own = new Set(await ask(host, async () => dns.addresses(host)));
-  const matching: FoundingMember[] = [];
+  const matching: InitialMember[] = [];
   for (const member of members) {
     const address = parseUrl(member.peerUrl);
     if ('path' in address || address.port !== port) continue;

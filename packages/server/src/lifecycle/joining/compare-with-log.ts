@@ -27,7 +27,7 @@ export function compareWithLog(
       advice`the other members call this one at ${own.peerUrls.join(',')}, and not at ${initialAdvertisePeerUrls.join(',')} as ${setting('initial-advertise-peer-urls')} says; if it has moved, ${{ kind: 'move-member', id, peerUrls: initialAdvertisePeerUrls }}`,
     );
   }
-  // With `auto`, initial-cluster goes on naming the founding members, whoever has joined or left since.
+  // With `auto`, initial-cluster goes on naming the initial members, whoever has joined or left since.
   if (initialClusterState === 'auto') return warnings;
   const others = initialCluster.filter((member) => member.name !== name).map((member) => member.peerUrl);
   const loggedOthers = logged.addresses.filter((address) => address.id !== self);

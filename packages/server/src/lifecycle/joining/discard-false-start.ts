@@ -15,7 +15,7 @@ export type FalseStartOptions = Pick<AskOptions, 'links' | 'clock' | 'logger' | 
 const answerTimeoutMs = 2_000;
 
 /**
- * A member that has lost its directory first starts as a founding member, and writes a new one before the others refuse
+ * A member that has lost its directory first starts as an initial member, and writes a new one before the others refuse
  * it. When it is then added again and told to join, this deletes that directory.
  *
  * Three conditions make that safe. The directory is unpublished. A committed configuration has another member at this URL
@@ -47,7 +47,7 @@ export async function discardFalseStart(options: FalseStartOptions): Promise<voi
   logger.info({}, `joining as a new member: deleted what a refused start had written to ${dataDir}`);
 }
 
-/** Whether the log may have more than its first entry, which names the founding members. */
+/** Whether the log may have more than its first entry, which names the initial members. */
 async function hasEntriesOfLeader(fileSystem: FileSystem, dataDir: string): Promise<boolean> {
   for await (const { type, index } of inspectLog({ fileSystem, directory: `${dataDir}/log` })) {
     if (type === 'damage' || (index ?? 0) > 1) return true;

@@ -10,7 +10,7 @@ import { encodeFrame } from '../../network/peer/frame.ts';
 import { type ClusterDescription, encodeDescription } from '../../network/peer/inquiry.ts';
 import { portOf } from '../../network/peer/testing/peer-host.ts';
 import { pause } from './ask-member.ts';
-import { foundOrJoin } from './found-or-join.ts';
+import { bootstrapOrJoin } from './bootstrap-or-join.ts';
 
 const own = 'http://127.0.0.1:9';
 const nobody = 'http://127.0.0.1:1';
@@ -71,7 +71,7 @@ async function answering(answer: ClusterDescription): Promise<string> {
 
 async function join(urls: readonly string[], logger = new RecordingLogger()) {
   const others = urls.map((peerUrl, place) => ({ name: `m${place}`, peerUrl }));
-  return foundOrJoin({
+  return bootstrapOrJoin({
     configuration: {
       ...{ name: 'n4', clusterId: 0xf0n, memberId: toMemberId(0xf4n), initialClusterState: 'existing' },
       initialCluster: [...others, { name: 'n4', peerUrl: own }],

@@ -28,7 +28,7 @@ const three = '--initial-cluster=n1=http://n1:2380,n2=http://n2:2380,n3=http://n
 const four = `${three},n4=http://n4:2380`;
 
 describe('the identity of a member', () => {
-  test('comes from the configuration when it founds a cluster, with the token', async () => {
+  test('comes from the configuration when it bootstraps a cluster, with the token', async () => {
     const configuration = configure(three);
     const { clusterId, memberId } = configuration;
     assert.deepEqual(await identify(configuration, null), {
@@ -46,20 +46,20 @@ describe('the identity of a member', () => {
   });
 
   test('comes from the data directory afterwards, even if the cluster has changed', async () => {
-    const founded = await identify(configure(three), null);
-    assert.deepEqual(await identify(configure(four), founded), founded);
-    assert.deepEqual(await identify(configure(), founded), founded);
-    const { token: _, ...old } = founded;
+    const bootstrapped = await identify(configure(three), null);
+    assert.deepEqual(await identify(configure(four), bootstrapped), bootstrapped);
+    assert.deepEqual(await identify(configure(), bootstrapped), bootstrapped);
+    const { token: _, ...old } = bootstrapped;
     assert.deepEqual(await identify(configure(four), old), old, 'from before the token was kept');
     const newcomer = { ...joined, name: 'n1' };
     assert.deepEqual(await identify(configure(), newcomer), newcomer);
   });
 
   test('differs from that of the directory if the name or the token has changed', async () => {
-    const founded = await identify(configure(three), null);
-    const elsewhere = await identify(configure(three, '--initial-cluster-token=other'), founded);
-    assert.notEqual(elsewhere.clusterId, founded.clusterId);
-    const other = await identify({ ...configure(three), name: 'n2' }, founded);
+    const bootstrapped = await identify(configure(three), null);
+    const elsewhere = await identify(configure(three, '--initial-cluster-token=other'), bootstrapped);
+    assert.notEqual(elsewhere.clusterId, bootstrapped.clusterId);
+    const other = await identify({ ...configure(three), name: 'n2' }, bootstrapped);
     assert.equal(other.name, 'n2');
   });
 });

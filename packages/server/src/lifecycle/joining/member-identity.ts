@@ -4,7 +4,7 @@ import type { ServerConfiguration } from '../../configuration/server-configurati
 
 /**
  * The identity of a member. An existing data directory has it. With a new one, `join` returns it if the member joins a
- * cluster, and null if it founds one. The configuration has it then.
+ * cluster, and null if it bootstraps one. The configuration has it then.
  *
  * If the directory belongs to another member, this returns the identity from the configuration, and the caller finds
  * the difference. Changes of the cluster since the directory was created do not matter, because the log has them.
@@ -15,13 +15,13 @@ export async function memberIdentity(
   join: () => Promise<Joined | null>,
 ): Promise<Identity> {
   const { name, clusterId, memberId, initialClusterToken: token } = configuration;
-  const founded = { clusterId, memberId, name, token };
+  const bootstrapped = { clusterId, memberId, name, token };
   if (found === null) {
     const joined = await join();
-    return joined === null ? { ...founded, unpublished: true } : { ...joined, name };
+    return joined === null ? { ...bootstrapped, unpublished: true } : { ...joined, name };
   }
-  if (found.name !== name) return founded;
+  if (found.name !== name) return bootstrapped;
   if (found.joinedAt !== undefined || found.token === token) return found;
   // Old directories do not have the token, but the member id depends on it.
-  return found.token === undefined && found.memberId === memberId ? found : founded;
+  return found.token === undefined && found.memberId === memberId ? found : bootstrapped;
 }

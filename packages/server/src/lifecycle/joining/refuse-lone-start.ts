@@ -8,15 +8,15 @@ import { NewMemberAnswers } from '../../network/peer/new-member-answers.ts';
 import { ServerError } from '../../server-error.ts';
 import { wasRecovered } from '../recovery/force-new-cluster.ts';
 import { isForceSpent } from '../recovery/restart-alone.ts';
-import { type FoundOrJoinOptions, reporter } from './found-or-join.ts';
+import { type BootstrapOrJoinOptions, reporter } from './bootstrap-or-join.ts';
 import { ask, pause } from './ask-member.ts';
 
 type LoneStartOptions = Pick<
-  FoundOrJoinOptions,
+  BootstrapOrJoinOptions,
   'peerListener' | 'links' | 'clock' | 'logger' | 'signal' | 'onWaiting'
 > & {
   /** The configuration with the members that DNS names. */
-  readonly founders: () => Promise<ServerConfiguration>;
+  readonly initialMembers: () => Promise<ServerConfiguration>;
   readonly configuration: ServerConfiguration;
   readonly fileSystem: FileSystem;
   /** A program can correct its list, so it is also refused for a member that is left over or recovered. */
@@ -27,7 +27,7 @@ type LoneStartOptions = Pick<
 const warningMs = 2_000;
 
 /**
- * Rejects with `runs-alone` if a member that has run alone now has a list with others. They would found a second cluster,
+ * Rejects with `runs-alone` if a member that has run alone now has a list with others. They would bootstrap a second cluster,
  * and clients would take both for one. A member that is left over from its list may start. Writes nothing.
  */
 export async function refuseLoneStart(identity: Identity, options: LoneStartOptions): Promise<void> {
@@ -36,7 +36,7 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
   if (!isNewlyDiscovered && initialCluster.every((member) => member.name === name)) return;
   const own = await loneAddress(identity, options);
   if (own === null) return;
-  const others = (await options.founders()).initialCluster.filter((member) => member.name !== name);
+  const others = (await options.initialMembers()).initialCluster.filter((member) => member.name !== name);
   const [next] = others;
   if (next === undefined) return;
   const [peerUrl = ''] = options.configuration.initialAdvertisePeerUrls;
@@ -81,10 +81,10 @@ async function loneAddress(
   if (own === undefined || (members.length > 1 && !isForced)) return null;
   if (isStrict || lastStart !== undefined) return own;
   // Earlier releases did not record the list, but the cluster's id depends on the first one.
-  const founders = [{ name, peerUrl: lists[0]?.[0]?.peerUrls[0] ?? '' }];
-  const wasFoundedAlone =
-    clusterIdentity(configuration.initialClusterToken, founders).clusterId === clusterId;
-  return wasFoundedAlone && lists.every(({ length }) => length === 1) ? own : null;
+  const initialMembers = [{ name, peerUrl: lists[0]?.[0]?.peerUrls[0] ?? '' }];
+  const wasBootstrappedAlone =
+    clusterIdentity(configuration.initialClusterToken, initialMembers).clusterId === clusterId;
+  return wasBootstrappedAlone && lists.every(({ length }) => length === 1) ? own : null;
 }
 
 /** With `auto`, the others join this member, if they have no cluster of their own. A silent one may have one, so it waits. */

@@ -5,7 +5,7 @@ import { discardMember, setAsideMember } from '@quorate/storage/internal';
 import { logSizes } from '../../configuration/log-sizes.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ServerError } from '../../server-error.ts';
-import { foundOrJoin, type FoundOrJoinOptions } from './found-or-join.ts';
+import { bootstrapOrJoin, type BootstrapOrJoinOptions } from './bootstrap-or-join.ts';
 
 /** Why a member can never run again with its data. */
 export type Loss = {
@@ -29,7 +29,7 @@ export function lossOf(failure: Error): Loss | null {
     : null;
 }
 
-type ReplaceOptions = Omit<FoundOrJoinOptions, 'configuration'> & {
+type ReplaceOptions = Omit<BootstrapOrJoinOptions, 'configuration'> & {
   readonly configuration: ServerConfiguration;
   readonly fileSystem: FileSystem;
   readonly random: Random;
@@ -37,7 +37,7 @@ type ReplaceOptions = Omit<FoundOrJoinOptions, 'configuration'> & {
 
 /**
  * Gives the directory to a new member. The old data stays as it is until a majority has committed the removal of its
- * owner, because until then it may be the last copy. Rejects like `foundOrJoin`, or with a StorageError.
+ * owner, because until then it may be the last copy. Rejects like `bootstrapOrJoin`, or with a StorageError.
  */
 export async function replaceMember({ kind, reason, failure }: Loss, options: ReplaceOptions): Promise<void> {
   const { configuration, fileSystem, random, logger } = options;
@@ -47,8 +47,8 @@ export async function replaceMember({ kind, reason, failure }: Loss, options: Re
     if (error instanceof StorageError && error.code === 'damaged') return null;
     throw error;
   });
-  const joined = await foundOrJoin({ ...options, unusable: { failure, owner } });
-  assert(joined !== null, 'a member with data founds no cluster');
+  const joined = await bootstrapOrJoin({ ...options, unusable: { failure, owner } });
+  assert(joined !== null, 'a member with data bootstraps no cluster');
   if (kind === 'damaged') {
     const moved = await setAsideMember(fileSystem, path);
     logger.warn({}, `the damaged data is kept in ${moved.join(', ')}: check the disk`);

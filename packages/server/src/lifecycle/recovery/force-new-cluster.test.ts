@@ -28,13 +28,13 @@ async function survivor({ logged, loggedTerm, snapshot }: Situation) {
   const openLog = () => WriteAheadLog.open({ fileSystem, directory: directory.logDirectory, random });
   const log = await openLog();
   const term = toTerm(loggedTerm);
-  const founding = { kind: 'configuration', index: toLogIndex(1), term, configuration } as const;
+  const bootstrapEntry = { kind: 'configuration', index: toLogIndex(1), term, configuration } as const;
   const others = Array.from(
     { length: logged - 1 },
     (_, at) => ({ kind: 'no-op', index: toLogIndex(at + 2), term }) as const,
   );
   const hardState = { term: toTerm(2), vote: null, commit: toLogIndex(1) };
-  await log.append([{ hardState, entries: [founding, ...others], sync: true }]);
+  await log.append([{ hardState, entries: [bootstrapEntry, ...others], sync: true }]);
   await log.close();
   const snapshots = await SnapshotDirectory.open(fileSystem, directory.snapshotDirectory);
   const description = { index: toLogIndex(snapshot), term: toTerm(2), configuration };

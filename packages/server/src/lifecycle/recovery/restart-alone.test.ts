@@ -48,7 +48,7 @@ async function survivor() {
   return { disk, failing, logger, start, read };
 }
 
-test('a member without data founds its cluster as usual', async () => {
+test('a member without data bootstraps its cluster as usual', async () => {
   const random = seededRandom(1);
   const fileSystem = new MemoryFileSystem(new MemoryDisk({ random }));
   const logger = new RecordingLogger();

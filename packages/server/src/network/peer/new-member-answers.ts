@@ -8,9 +8,9 @@ import type { PeerLinks } from './peer-links.ts';
 import { defaultTransportLimits } from './transport-limits.ts';
 
 type NewMemberOptions = {
-  /** The cluster that this member would found. */
+  /** The cluster that this member would bootstrap. */
   readonly clusterId: bigint;
-  /** Whether its directory has data, beside which others must not found a cluster. */
+  /** Whether its directory has data, beside which others must not bootstrap a cluster. */
   readonly hasData: boolean;
   /** See `Description`. Default: it has no restored state. */
   readonly restoredFrom?: readonly bigint[];
@@ -49,7 +49,7 @@ export class NewMemberAnswers implements Disposable {
 
   /**
    * The latest configuration that a running member has when it greets this one. 0 if none does. Its cluster may have
-   * another id than the one that this member would found, because it was recovered or restored.
+   * another id than the one that this member would bootstrap, because it was recovered or restored.
    */
   get heardOf(): LogIndex {
     return this.#heardOf;

@@ -27,7 +27,7 @@ type CheckedMember = {
   /** What the start has warned about in the configuration, as far as it still holds. */
   readonly mistakes: () => readonly string[];
   readonly slowRequests: SlowRequests | undefined;
-  readonly foundingGuard?: { concerns(): readonly diagnostics.Concern[] } | undefined;
+  readonly bootstrapGuard?: { concerns(): readonly diagnostics.Concern[] } | undefined;
 };
 
 /** What a member knows about its own settings and troubles. Call `stop` at the end. */
@@ -79,8 +79,8 @@ export class Checkup {
       warnings: [...this.#member.mistakes(), ...warnings.list()],
     });
     const slow = slowRequests && slowStageConcerns(slowRequests.lastMinute(), slowRequests.thresholdMs);
-    const founding = this.#member.foundingGuard?.concerns();
-    return [...present, ...(founding ?? []), ...this.#trends.concerns(), ...(slow ?? [])];
+    const atBootstrap = this.#member.bootstrapGuard?.concerns();
+    return [...present, ...(atBootstrap ?? []), ...this.#trends.concerns(), ...(slow ?? [])];
   }
 
   async stop(): Promise<void> {

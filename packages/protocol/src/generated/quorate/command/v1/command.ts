@@ -514,7 +514,7 @@ export type RaiseVersion = {
   version: number;
   /** Whether the cluster takes nilext writes. It counts only in the first raise, before which each member's option says so. */
   isNilext: boolean;
-  /** Set when an empty cluster is founded: it compacts old history unless an option says otherwise. */
+  /** Set when an empty cluster is bootstrapped: it compacts old history unless an option says otherwise. */
   hasDefaultRetention?: boolean | undefined;
   /** Set if the cluster has no history id yet. The version may then be the one that it has already. */
   historyStart?: HistoryStart | undefined;

@@ -3,17 +3,17 @@ import { isLocal, parseAdvertisedUrl, parseUrl } from './network-address.ts';
 import { memberName, scalarText, type ValueType } from './value-type.ts';
 
 /** One member in `initial-cluster`. */
-export type FoundingMember = { readonly name: string; readonly peerUrl: string };
+export type InitialMember = { readonly name: string; readonly peerUrl: string };
 
-/** The most founding members. More voters than nine make writes slower and hardly safer. */
-export const foundingMembersMax = 9;
+/** The most initial members. More voters than nine make writes slower and hardly safer. */
+export const initialMembersMax = 9;
 
 /**
  * The members of a new cluster, such as `n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380`. A file may have a map from
  * name to URL instead. Like in etcd, a name may have several URLs. Sorted by name, and then with the best URL first, so
  * that every member gets the same list.
  */
-export const foundingMembers: ValueType<readonly FoundingMember[]> = {
+export const initialMemberList: ValueType<readonly InitialMember[]> = {
   description: '`NAME=URL` for each member, separated by commas; in a file also a map from name to URL',
   placeholder: 'NAME=URL,...',
   parseText: (value) =>
@@ -32,18 +32,18 @@ export const foundingMembers: ValueType<readonly FoundingMember[]> = {
         }),
     ),
   parseFileValue: (value) => {
-    if (!(value instanceof Map)) return foundingMembers.parseText(scalarText(value));
+    if (!(value instanceof Map)) return initialMemberList.parseText(scalarText(value));
     return checked([...value].map(([name, url]) => parseMember(scalarText(name), scalarText(url))));
   },
   format: (members) => members.map((member) => `${member.name}=${member.peerUrl}`).join(','),
 };
 
-function parseMember(name: string, url: string): FoundingMember {
+function parseMember(name: string, url: string): InitialMember {
   return { name: memberName.parseText(name.trim()), peerUrl: parseAdvertisedUrl(url.trim()) };
 }
 
 /** Each member with its best URL, which is the only one that the others call. */
-export function withOneUrlEach(members: readonly FoundingMember[]): readonly FoundingMember[] {
+export function withOneUrlEach(members: readonly InitialMember[]): readonly InitialMember[] {
   return members.filter(({ name }, position) => members[position - 1]?.name !== name);
 }
 
@@ -53,8 +53,8 @@ export function bestUrlFirst(left: string, right: string): number {
   return rank(left) - rank(right) || (left < right ? -1 : 1);
 }
 
-function checked(members: readonly FoundingMember[]): readonly FoundingMember[] {
-  const byUrl = new Map<string, FoundingMember>();
+function checked(members: readonly InitialMember[]): readonly InitialMember[] {
+  const byUrl = new Map<string, InitialMember>();
   for (const member of members) {
     const other = byUrl.get(member.peerUrl);
     if (other !== undefined && other.name !== member.name) {
@@ -66,8 +66,8 @@ function checked(members: readonly FoundingMember[]): readonly FoundingMember[] 
   }
   const count = new Set(members.map(({ name }) => name)).size;
   if (count === 0) throw new MalformedValue('names no member; write n1=http://127.0.0.1:2380,n2=...');
-  if (count > foundingMembersMax) {
-    throw new MalformedValue(`names ${count} members; a cluster has at most ${foundingMembersMax}`);
+  if (count > initialMembersMax) {
+    throw new MalformedValue(`names ${count} members; a cluster has at most ${initialMembersMax}`);
   }
   return [...byUrl.values()].sort((left, right) => {
     if (left.name === right.name) return bestUrlFirst(left.peerUrl, right.peerUrl);

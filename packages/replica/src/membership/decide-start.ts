@@ -16,7 +16,7 @@ import type { Peer } from '../peers/peer-transport.ts';
 import { hasRestoredState } from '../sources-of.ts';
 import type { Admission } from './admission.ts';
 
-/** What a process says about its cluster. One without data has the `clusterId` that it would found. */
+/** What a process says about its cluster. One without data has the `clusterId` that it would bootstrap. */
 export type Description = {
   readonly clusterId: bigint;
   /** The member that answers. It may be reached at another URL than that in its configuration. */
@@ -35,7 +35,7 @@ export type Description = {
     | undefined;
   /** Absent from earlier releases, and from a process without data. */
   readonly history?: HistoryClaim | undefined;
-  /** A hash of the token with which the cluster was founded, if this member knows it. */
+  /** A hash of the token with which the cluster was bootstrapped, if this member knows it. */
   readonly tokenHash?: bigint | undefined;
 };
 
@@ -58,10 +58,10 @@ type Ids = { readonly clusterId: bigint; readonly memberId: MemberId };
 export type Seeker = {
   readonly name: string;
   readonly peerUrl: string;
-  /** The peer URLs of the other founding members, and of members that have greeted it. */
+  /** The peer URLs of the other initial members, and of members that have greeted it. */
   readonly others: readonly string[];
-  /** Its ids as a founding member. Null if it must not found a cluster. */
-  readonly founder: Ids | null;
+  /** Its ids as an initial member. Null if it must not bootstrap a cluster. */
+  readonly initialMember: Ids | null;
   /** The owner of its unusable data, if that is known. */
   readonly former: (Ids & Partial<StoredIdentity>) | null;
   /** The hash of the token that it was given. Default: it was given none, and joins a cluster with any token. */
@@ -69,7 +69,7 @@ export type Seeker = {
   /** Whether it cannot ask to be added, so that somebody else has added it, maybe with its name. Default false. */
   readonly isAddedByOthers?: boolean;
   /**
-   * Whether it was told that its cluster is new. It then never asks to be added, and founds the cluster unless another one
+   * Whether it was told that its cluster is new. It then never asks to be added, and bootstraps the cluster unless another one
    * answers. If it has run before in its own, the others tell it when it connects (docs/decisions/0016). Default false.
    */
   readonly isToldNew?: boolean;
@@ -81,9 +81,9 @@ export type Seeker = {
   ask(url: string): Promise<Asked>;
 };
 
-export type Place =
-  /** `hasBegun`: other members run this cluster already. `isUnanimous`: all other founding members have answered. */
-  | { readonly kind: 'found'; readonly hasBegun: boolean; readonly isUnanimous: boolean }
+export type StartDecision =
+  /** `hasBegun`: other members run this cluster already. `isUnanimous`: all other initial members have answered. */
+  | { readonly kind: 'bootstrap'; readonly hasBegun: boolean; readonly isUnanimous: boolean }
   | { readonly kind: 'join'; readonly joined: Joined }
   /** One of the members at `urls` must admit it first. `silent` says who has not answered, and may know better. */
   | {
@@ -92,42 +92,42 @@ export type Place =
       readonly urls: readonly string[];
       readonly silent: readonly Wording[];
     }
-  /** `isAdded`: it was told that its cluster is new, but a running one has added it. It must not found one from now on. */
+  /** `isAdded`: it was told that its cluster is new, but a running one has added it. It must not bootstrap one from now on. */
   | { readonly kind: 'wait'; readonly reason: Wording; readonly isAdded?: true }
   | {
       readonly kind: 'clusters-differ' | 'other-history' | 'not-added' | 'already-started';
       readonly reason: Wording;
     };
 
-/** The log index of the configuration with which a cluster is founded. */
-const foundingIndex = 1;
+/** The log index of the configuration with which a cluster is bootstrapped. */
+const bootstrapIndex = 1;
 
 /** Asks the others once, and decides the next step of a process without usable data. docs/decisions/0024 has the rules. */
-export async function findPlace(seeker: Seeker): Promise<Place> {
+export async function decideStart(seeker: Seeker): Promise<StartDecision> {
   const asked = await askAround(seeker);
   const running = runningOf(asked);
-  if (seeker.isToldNew !== true) return placeAmong(seeker, asked, running);
+  if (seeker.isToldNew !== true) return decideAmong(seeker, asked, running);
   const restored = joinRestored(seeker, asked, running);
   if (restored !== null) return restored;
   const loading = asked.find((each) => 'description' in each && isLoadingRestore(each.description));
   if (loading !== undefined) return wait(`${loading.url} is loading a restored state`);
-  return placeOfNew(seeker, asked, running);
+  return decideForNew(seeker, asked, running);
 }
 
-/** The others on its list may be new too, and a majority of that list. So it founds nothing beside a cluster that answers. */
-function placeOfNew(seeker: Seeker, asked: readonly Asked[], running: readonly Running[]): Place {
-  const { founder, name, peerUrl } = seeker;
+/** The others on its list may be new too, and a majority of that list. So it bootstraps nothing beside a cluster that answers. */
+function decideForNew(seeker: Seeker, asked: readonly Asked[], running: readonly Running[]): StartDecision {
+  const { initialMember, name, peerUrl } = seeker;
   const isOwn = ({ clusterId, settled }: Running): boolean =>
-    clusterId === founder?.clusterId &&
-    settled.configuration.addresses.some(({ id }) => id === founder.memberId);
-  const usual = founding(seeker, asked, running.filter(isOwn));
+    clusterId === initialMember?.clusterId &&
+    settled.configuration.addresses.some(({ id }) => id === initialMember.memberId);
+  const usual = decideToBootstrap(seeker, asked, running.filter(isOwn));
   if (usual.hasBegun) return usual;
   const list = setting('initial-cluster');
-  const notAdded = (url: string, or: Wording = ''): Place => ({
+  const notAdded = (url: string, or: Wording = ''): StartDecision => ({
     kind: 'not-added',
     reason: advice`${url} belongs to a cluster that does not have ${peerUrl}${or}, so this member does not bootstrap a second one. To grow that cluster, ${{ kind: 'add-member', name, peerUrl }}, and start this member again. For a separate cluster, take that address out of ${list}`,
   });
-  // A founder with a wrong list or token waits for this member. It has no cluster yet, and must not hold up those that agree.
+  // An initial member with a wrong list or token waits for this member. It has no cluster yet, and must not hold up those that agree.
   const isWaiting = (each: Running): boolean =>
     each.started.length === 0 &&
     each.history?.isCommitted !== true &&
@@ -143,7 +143,7 @@ function placeOfNew(seeker: Seeker, asked: readonly Asked[], running: readonly R
       } else if (
         each.description.settled === null &&
         each.description.isIncomplete &&
-        each.description.clusterId !== founder?.clusterId
+        each.description.clusterId !== initialMember?.clusterId
       ) {
         // A member that has just joined will soon say more.
         return each.description.history === undefined ? notAdded(each.url) : wait(unread(each.url));
@@ -151,16 +151,16 @@ function placeOfNew(seeker: Seeker, asked: readonly Asked[], running: readonly R
     }
     return usual;
   }
-  const place = placeAmong({ ...seeker, founder: null, isAddedByOthers: true }, asked, others);
-  if (place.kind === 'wait') return { ...place, isAdded: true };
-  if (place.kind !== 'apply') return place;
-  const { replaces } = place.admission;
+  const decision = decideAmong({ ...seeker, initialMember: null, isAddedByOthers: true }, asked, others);
+  if (decision.kind === 'wait') return { ...decision, isAdded: true };
+  if (decision.kind !== 'apply') return decision;
+  const { replaces } = decision.admission;
   if (replaces === null) return notAdded(latest.url);
   if (others.some(({ started }) => started.includes(replaces)))
     return { kind: 'already-started', reason: hasRunBefore(replaces) };
   return {
     kind: 'clusters-differ',
-    reason: advice`${latest.url} has begun a cluster with another ${list} or ${setting('initial-cluster-token')}, so this member does not bootstrap a second one: give all founding members the same, and start those that had another with empty data directories`,
+    reason: advice`${latest.url} has begun a cluster with another ${list} or ${setting('initial-cluster-token')}, so this member does not bootstrap a second one: give all initial members the same, and start those that had another with empty data directories`,
   };
 }
 
@@ -170,10 +170,10 @@ export function hasRunBefore(memberId: MemberId): Wording {
   return advice`the member at this URL (${id}) has run before, and its data is not in this data directory: ${{ kind: 'find-data-or-rejoin', id }}`;
 }
 
-function placeAmong(seeker: Seeker, asked: readonly Asked[], running: readonly Running[]): Place {
-  const { name, peerUrl, founder, former } = seeker;
+function decideAmong(seeker: Seeker, asked: readonly Asked[], running: readonly Running[]): StartDecision {
+  const { name, peerUrl, initialMember, former } = seeker;
   const [latest] = running;
-  const apply = (replaces: MemberId | null, becomesVoter = true): Place => {
+  const apply = (replaces: MemberId | null, becomesVoter = true): StartDecision => {
     const urls = running.map(({ url }) => url);
     const silent = asked.flatMap((each) => ('problem' in each && !each.isUnknown ? [problemOf(each)] : []));
     return { kind: 'apply', admission: { name, peerUrl, replaces, becomesVoter }, urls, silent };
@@ -197,7 +197,7 @@ function placeAmong(seeker: Seeker, asked: readonly Asked[], running: readonly R
   if (own === null) return apply(null);
   const { id, name: addedAs, becomesVoter = false } = own.address;
   const hasRun = old !== undefined || running.some(({ started }) => started.includes(id));
-  if (!hasRun && id === founder?.memberId && clusterId === founder.clusterId) {
+  if (!hasRun && id === initialMember?.memberId && clusterId === initialMember.clusterId) {
     return found(seeker, asked, settled.index);
   }
   // An admission adds a name. The process that asked for it may have acknowledged entries without being published.
@@ -222,19 +222,23 @@ function placeAmong(seeker: Seeker, asked: readonly Asked[], running: readonly R
 }
 
 /**
- * A founding member of a restored cluster needs no restore of its own: it takes its id with an empty log, and fetches the state
- * from the leader. That is as safe as founding, under the same rule. Null if this is no such member.
+ * An initial member of a restored cluster needs no restore of its own: it takes its id with an empty log, and fetches the state
+ * from the leader. That is as safe as bootstrapping, under the same rule. Null if this is no such member.
  */
-function joinRestored(seeker: Seeker, asked: readonly Asked[], running: readonly Running[]): Place | null {
+function joinRestored(
+  seeker: Seeker,
+  asked: readonly Asked[],
+  running: readonly Running[],
+): StartDecision | null {
   const restored = running.find((each) => each.restoredFrom !== undefined);
   const own = restored === undefined ? null : findOwn(restored, seeker.peerUrl);
   if (restored === undefined || own?.address.name !== seeker.name || seeker.former !== null) return null;
   const { id } = own.address;
   // A configuration that comes from a snapshot has the index of that snapshot, so a higher index need not mean a change.
-  const listsFounder = (each: Running): boolean =>
+  const listsInitialMember = (each: Running): boolean =>
     findOwn(each, seeker.peerUrl)?.address.id === id &&
-    (id === seeker.founder?.memberId || each.settled.index === foundingIndex);
-  const isKnown = running.some((each) => each.started.includes(id) || !listsFounder(each));
+    (id === seeker.initialMember?.memberId || each.settled.index === bootstrapIndex);
+  const isKnown = running.some((each) => each.started.includes(id) || !listsInitialMember(each));
   // A leader of an earlier release would send its log, which lacks the restored state.
   const hasOldRelease = running.some(({ history }) => history === undefined);
   if (isKnown || hasOldRelease || findConflict(restored, running, seeker) !== null) return null;
@@ -248,13 +252,13 @@ function joinRestored(seeker: Seeker, asked: readonly Asked[], running: readonly
     // A cluster that runs without this member can take it as a new one.
     if (seeker.isAddedByOthers !== true && running.some(({ started }) => started.length > 0)) return null;
     return wait(
-      advice`waiting for the founding members of the restored cluster: ${joinAdvice(obstacles, '; ')}`,
+      advice`waiting for the initial members of the restored cluster: ${joinAdvice(obstacles, '; ')}`,
     );
   }
   const [sourceId, ...replaces] = restored.restoredFrom ?? [];
   const revisions = running.find((each) => each.restoredRevisions)?.restoredRevisions;
   const origin = sourceId !== undefined && revisions && { origin: { sourceId, ...revisions, replaces } };
-  const joined = joinedAs({ ...own, index: toLogIndex(foundingIndex) }, restored, running);
+  const joined = joinedAs({ ...own, index: toLogIndex(bootstrapIndex) }, restored, running);
   return { kind: 'join', joined: { ...joined, ...origin, unpublished: true } };
 }
 
@@ -297,9 +301,9 @@ function runningOf(asked: readonly Asked[]): readonly Running[] {
     .toSorted((left, right) => right.settled.index - left.settled.index);
 }
 
-function findConflict(latest: Running, running: readonly Running[], seeker: Seeker): Place | null {
+function findConflict(latest: Running, running: readonly Running[], seeker: Seeker): StartDecision | null {
   const { former, tokenHash } = seeker;
-  const differ = (reason: Wording): Place => ({ kind: 'clusters-differ', reason });
+  const differ = (reason: Wording): StartDecision => ({ kind: 'clusters-differ', reason });
   const other = running.find(({ clusterId }) => clusterId !== latest.clusterId);
   if (other !== undefined) {
     return differ(
@@ -322,7 +326,7 @@ function findConflict(latest: Running, running: readonly Running[], seeker: Seek
 }
 
 /** Unusable data is set aside or deleted when its member joins again, so the cluster must show that it has the same history. */
-function findOtherHistory(running: readonly Running[], former: Seeker['former']): Place | null {
+function findOtherHistory(running: readonly Running[], former: Seeker['former']): StartDecision | null {
   const claims = running.flatMap(({ url, history }) => (history === undefined ? [] : [{ url, history }]));
   for (const one of claims) {
     const other = claims.find(({ history }) => areOfOtherHistories(one.history, history));
@@ -358,7 +362,7 @@ function findOtherHistory(running: readonly Running[], former: Seeker['former'])
 function findOtherBranch(
   claims: readonly { readonly url: string; readonly history: HistoryClaim }[],
   { index, termId }: NonNullable<StoredIdentity['keptEntry']>,
-): Place | null {
+): StartDecision | null {
   const judge = claims.find(({ history }) => history.durableCommit >= index);
   if (judge === undefined)
     return wait(`waiting for a member that has entry ${index}, with which the data here ends`);
@@ -371,36 +375,36 @@ function findOtherBranch(
 }
 
 /**
- * Founds only if all other founding members have answered. Of fewer, those that have lost their data could be a majority,
- * and found a second cluster beside the remains of the first.
+ * Bootstraps only if all other initial members have answered. Of fewer, those that have lost their data could be a majority,
+ * and bootstrap a second cluster beside the remains of the first.
  */
-function found(seeker: Seeker, all: readonly Asked[], latestIndex: number): Place {
-  const { founder, others, heardOf } = seeker;
+function found(seeker: Seeker, all: readonly Asked[], latestIndex: number): StartDecision {
+  const { initialMember, others, heardOf } = seeker;
   const states = all
     .filter(({ url }) => others.includes(url))
-    .map((each) => ({ url: each.url, obstacle: obstacleOf(each, founder) }));
-  if (founder === null || states.some(({ obstacle }) => obstacle !== null)) {
-    const fine = founder === null ? 'has no data' : 'is ready';
+    .map((each) => ({ url: each.url, obstacle: obstacleOf(each, initialMember) }));
+  if (initialMember === null || states.some(({ obstacle }) => obstacle !== null)) {
+    const fine = initialMember === null ? 'has no data' : 'is ready';
     const list = states.map(({ url, obstacle }) => obstacle ?? `${url} ${fine}`);
-    const awaited = founder === null ? 'a running cluster' : 'the founding members';
+    const awaited = initialMember === null ? 'a running cluster' : 'the initial members';
     return wait(advice`waiting for ${awaited}: ${joinAdvice(list, '; ')}`);
   }
-  if (heardOf <= Math.max(foundingIndex, latestIndex)) return founding(seeker, all, runningOf(all));
+  if (heardOf <= Math.max(bootstrapIndex, latestIndex)) return decideToBootstrap(seeker, all, runningOf(all));
   return wait(
-    'a running member greets this one and has later data than the founding members, so no second cluster is bootstrapped: start them with their data, or recover the cluster from that member',
+    'a running member greets this one and has later data than the initial members, so no second cluster is bootstrapped: start them with their data, or recover the cluster from that member',
   );
 }
 
-function founding(
-  { founder }: Seeker,
+function decideToBootstrap(
+  { initialMember }: Seeker,
   asked: readonly Asked[],
   running: readonly Running[],
-): Place & { kind: 'found' } {
+): StartDecision & { kind: 'bootstrap' } {
   const hasBegun = running.some(
     ({ clusterId, started, history }) =>
-      clusterId === founder?.clusterId && (started.length > 0 || history?.isCommitted === true),
+      clusterId === initialMember?.clusterId && (started.length > 0 || history?.isCommitted === true),
   );
-  return { kind: 'found', hasBegun, isUnanimous: asked.every((each) => 'description' in each) };
+  return { kind: 'bootstrap', hasBegun, isUnanimous: asked.every((each) => 'description' in each) };
 }
 
 function problemOf({ url, problem }: Exclude<Asked, Answer>): Wording {
@@ -411,10 +415,10 @@ function unread(url: string): Wording {
   return `${url} has data, and has not read all of it yet`;
 }
 
-function obstacleOf(asked: Asked, founder: Ids | null): Wording | null {
+function obstacleOf(asked: Asked, initialMember: Ids | null): Wording | null {
   if ('problem' in asked) return problemOf(asked);
   if (asked.description.isIncomplete) return unread(asked.url);
-  if (founder === null || asked.description.clusterId === founder.clusterId) return null;
+  if (initialMember === null || asked.description.clusterId === initialMember.clusterId) return null;
   return advice`${asked.url} has another ${setting('initial-cluster')} or ${setting('initial-cluster-token')}`;
 }
 
@@ -422,7 +426,7 @@ function hasUrl(urls: readonly string[], url: string): boolean {
   return urls.some((each) => sameUrl(each, url));
 }
 
-function wait(reason: Wording): Place {
+function wait(reason: Wording): StartDecision {
   return { kind: 'wait', reason };
 }
 

@@ -5,8 +5,8 @@ import {
   admit,
   type Asked,
   type Description,
-  findPlace,
-  type Place,
+  decideStart,
+  type StartDecision,
 } from '@quorate/replica/internal';
 import type { Identity } from '@quorate/storage';
 import type { Life } from '../host/life.ts';
@@ -16,7 +16,7 @@ import type { Volume } from './volume.ts';
 
 const timeoutMs = 1000;
 const retryMs = 200;
-/** For how long a member listens before it founds a cluster, or waits for silent founders if it is told that it is new. */
+/** For how long a member listens before it bootstraps a cluster, or waits for silent initial members if it is told that it is new. */
 const patienceMs = 600;
 
 /** A host, as a process without data on another one reaches it. */
@@ -35,8 +35,8 @@ export type SearchParts = {
   readonly former: Identity | null;
 };
 
-/** Repeats the production `findPlace` over the simulated network, as the server's `foundOrJoin` does. */
-export class PlaceSearch {
+/** Repeats the production `decideStart` over the simulated network, as the server's `bootstrapOrJoin` does. */
+export class StartSearch {
   /** Whether the process has refused to start because the cluster lacks its data. */
   hasMetOtherHistory = false;
   readonly #parts: SearchParts;
@@ -51,22 +51,22 @@ export class PlaceSearch {
   /** Resolves with the owner of the new directory, or with null if the process refuses to start. */
   async run(): Promise<Identity | null> {
     const { world, volume, life } = this.#parts;
-    const { name } = volume.founder;
+    const { name } = volume.initialMember;
     const patientUntilUs = world.kernel.nowUs + patienceMs * 1000;
     for (let told = ''; ; ) {
       const hasWaited = world.kernel.nowUs >= patientUntilUs;
-      const place = await this.#findPlace();
-      if (place.kind === 'join') return { ...place.joined, name };
-      if (place.kind === 'found') {
-        if (hasWaited || (this.#isToldNew && (place.isUnanimous || place.hasBegun)))
+      const decision = await this.#decideStart();
+      if (decision.kind === 'join') return { ...decision.joined, name };
+      if (decision.kind === 'bootstrap') {
+        if (hasWaited || (this.#isToldNew && (decision.isUnanimous || decision.hasBegun)))
           return volume.newIdentity;
-      } else if (place.kind === 'apply') {
+      } else if (decision.kind === 'apply') {
         this.#admittedAs =
-          (await this.#apply(world.random.pick(place.urls), place.admission)) ?? this.#admittedAs;
+          (await this.#apply(world.random.pick(decision.urls), decision.admission)) ?? this.#admittedAs;
       } else {
-        if (told !== String(place.reason)) world.trace.story(name, (told = String(place.reason)));
-        this.hasMetOtherHistory = place.kind === 'other-history';
-        if (place.kind !== 'wait') return null;
+        if (told !== String(decision.reason)) world.trace.story(name, (told = String(decision.reason)));
+        this.hasMetOtherHistory = decision.kind === 'other-history';
+        if (decision.kind !== 'wait') return null;
       }
       await new Promise<void>((resolve) => {
         life.after(retryMs * 1000, resolve);
@@ -74,14 +74,16 @@ export class PlaceSearch {
     }
   }
 
-  async #findPlace(): Promise<Place> {
+  async #decideStart(): Promise<StartDecision> {
     const { volume, former } = this.#parts;
-    const { founder, setup } = volume;
-    return findPlace({
-      name: founder.name,
-      peerUrl: urlOfHost(founder.host),
-      others: setup.founders.filter(({ host }) => host !== founder.host).map(({ host }) => urlOfHost(host)),
-      founder: former === null && !volume.isReplacement ? volume.newIdentity : null,
+    const { initialMember, setup } = volume;
+    return decideStart({
+      name: initialMember.name,
+      peerUrl: urlOfHost(initialMember.host),
+      others: setup.initialMembers
+        .filter(({ host }) => host !== initialMember.host)
+        .map(({ host }) => urlOfHost(host)),
+      initialMember: former === null && !volume.isReplacement ? volume.newIdentity : null,
       former,
       tokenHash: setup.tokenHash,
       isToldNew: this.#isToldNew,
@@ -113,7 +115,7 @@ export class PlaceSearch {
   async #call<Answer>(url: string, work: (host: AskedHost) => Promise<Answer>): Promise<Answer | null> {
     const { world, hosts, volume, life } = this.#parts;
     const { paths } = world.network;
-    const [here, there] = [volume.founder.host, hostOfUrl(url)];
+    const [here, there] = [volume.initialMember.host, hostOfUrl(url)];
     const { promise, resolve } = Promise.withResolvers<Answer | null>();
     const isCut = (): boolean => paths.isBlocked(here, there) || paths.isBlocked(there, here);
     const answer = (value: Answer | null): void => {

@@ -13,10 +13,10 @@ import { staleAlarms } from '@quorate/replica/internal';
 import { ManualClock, silentLogger } from '@quorate/replica/testing';
 import { SnapshotEncoder } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
-import { foundingConfiguration } from '../../configuration/cluster-identity.ts';
+import { bootstrapConfiguration } from '../../configuration/cluster-identity.ts';
 import { parseConfiguration } from '../../configuration/parse-configuration.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
-import { FoundingGuard } from './founding-guard.ts';
+import { BootstrapGuard } from './bootstrap-guard.ts';
 
 const sealer = createSealer(null);
 
@@ -37,14 +37,14 @@ class Site {
     report: (reason: unknown) => void this.reasons.push(String(reason)),
   };
 
-  /** Adds a chain of a cluster whose members are those of `founders`. */
+  /** Adds a chain of a cluster whose members are those of `initialMembers`. */
   async add(
-    founders: ServerConfiguration,
-    { clusterId = founders.clusterId, revision = 7, wallMs = 0 } = {},
+    initialMembers: ServerConfiguration,
+    { clusterId = initialMembers.clusterId, revision = 7, wallMs = 0 } = {},
   ) {
     const chain = { clusterId, chain: newChainName(wallMs, 0) };
     const name = objectName({ ...chain, kind: 'snapshot', index: 9, revision, wallMs, link: 0 });
-    const description = { index: 9, term: 1, configuration: foundingConfiguration(founders.members) };
+    const description = { index: 9, term: 1, configuration: bootstrapConfiguration(initialMembers.members) };
     await this.bucket.create(
       name,
       sealer.seal(name, new SnapshotEncoder({ clusterId, description }).header()),
@@ -52,13 +52,13 @@ class Site {
     return chain;
   }
 
-  guard(configuration: ServerConfiguration): FoundingGuard {
+  guard(configuration: ServerConfiguration): BootstrapGuard {
     const { clock, bucket } = this;
     const host = { clock, fileSystem: new NodeFileSystem(), logger: silentLogger };
-    return new FoundingGuard({
+    return new BootstrapGuard({
       ...host,
       configuration,
-      founders: async () => configuration,
+      initialMembers: async () => configuration,
       backup: { bucket, sealer },
     });
   }
@@ -83,13 +83,13 @@ class Site {
 }
 
 function member({ clusterId, members }: ServerConfiguration, identity: object): Replica {
-  const status = { clusterId, historyId: 0xbn, configuration: foundingConfiguration(members) };
+  const status = { clusterId, historyId: 0xbn, configuration: bootstrapConfiguration(members) };
   const store = Store.open(new MemoryEngine());
   return { status: () => status, directory: { identity }, store } as unknown as Replica;
 }
 
 /** The descriptions of the alarms that a guard raises in a new cluster, until it has found a backup. */
-async function alarmsOf(site: Site, guard: FoundingGuard, replica: Replica): Promise<readonly string[]> {
+async function alarmsOf(site: Site, guard: BootstrapGuard, replica: Replica): Promise<readonly string[]> {
   const raised: string[] = [];
   staleAlarms.set(replica, { isAvailable: true, report: ({ description }) => void raised.push(description) });
   Object.defineProperty(replica.store, 'times', { value: { hasDefaultRetention: true } });
@@ -99,25 +99,25 @@ async function alarmsOf(site: Site, guard: FoundingGuard, replica: Replica): Pro
   return raised;
 }
 
-test('a backup of these founders refuses the start, and names both ways out', async () => {
+test('a backup of these initial members refuses the start, and names both ways out', async () => {
   const site = new Site();
-  const founders = configure(
+  const initialMembers = configure(
     'abc',
     '--data-dir=/my data',
     '--initial-cluster-token=t',
     '--backup-key-file=/k',
   );
-  await site.add(founders);
-  const error = await site.guard(founders).objection(site.wait);
+  await site.add(initialMembers);
+  const error = await site.guard(initialMembers).objection(site.wait);
   assert.equal(error?.code, 'backup-exists');
   assert.match(
     error.message,
     /revision 7 .* run "quorate backup restore memory:\/\/bucket --name a --data-dir '\/my data' --initial-cluster a=\S+,c=\S+ --initial-cluster-token t --backup-key-file \/k --bump-revision 1000000".* --start-empty$/,
   );
-  assert.equal(await site.objection({ ...founders, startEmpty: true }), undefined);
+  assert.equal(await site.objection({ ...initialMembers, startEmpty: true }), undefined);
 });
 
-test('a backup is the own one by its founders, its members or its line', async () => {
+test('a backup is the own one by its initial members, its members or its line', async () => {
   const site = new Site();
   await site.add(configure('abc'), { clusterId: 0xc1n });
   assert.match((await site.objection(configure('abc'))) ?? '', /cluster c1 /);
@@ -187,38 +187,38 @@ for (const [flag, downMs, isFound] of [
 test('a backup that is found late raises the alarm, unless release 0.4.0 has bootstrapped the cluster', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
   const site = new Site();
-  const founders = configure('a', `--data-dir=${folder.path}`);
-  await site.add(founders);
+  const initialMembers = configure('a', `--data-dir=${folder.path}`);
+  await site.add(initialMembers);
   site.bucket.isDown = true;
-  const first = site.guard(founders);
+  const first = site.guard(initialMembers);
   await site.finish(first.objection(site.wait));
-  await first.watch(member(founders, { unpublished: true }));
+  await first.watch(member(initialMembers, { unpublished: true }));
   first.stop();
   site.bucket.isDown = false;
-  const [description] = await alarmsOf(site, site.guard(founders), member(founders, {}));
+  const [description] = await alarmsOf(site, site.guard(initialMembers), member(initialMembers, {}));
   assert.match(
     description ?? '',
     /revision 7 or later; the cluster has history b at revision 1\..*alarm disarm/,
   );
 
   await writeFile(join(folder.path, 'backup-founding'), '{"foundedMs":5,"watchesBucket":true}\n');
-  assert.deepEqual(await alarmsOf(site, site.guard(founders), member(founders, {})), []);
+  assert.deepEqual(await alarmsOf(site, site.guard(initialMembers), member(initialMembers, {})), []);
 });
 
 test('a bucket that hangs lets the member start, and what it has is reported later, until that is accepted', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
   const site = new Site();
-  const founders = configure('a', `--data-dir=${folder.path}`);
+  const initialMembers = configure('a', `--data-dir=${folder.path}`);
   await site.clock.advance(10);
-  const chain = await site.add(founders);
+  const chain = await site.add(initialMembers);
   site.bucket.delayMs = 3_600_000;
-  const first = site.guard(founders);
+  const first = site.guard(initialMembers);
   assert.equal(await site.finish(first.objection(site.wait)), null);
-  await first.watch(member(founders, { unpublished: true }));
+  await first.watch(member(initialMembers, { unpublished: true }));
   first.stop();
 
-  const restarted = site.guard(founders);
-  await restarted.watch(member(founders, {}));
+  const restarted = site.guard(initialMembers);
+  await restarted.watch(member(initialMembers, {}));
   site.bucket.delayMs = 0;
   await site.until(() => restarted.concerns().length > 0);
   assert.match(restarted.concerns()[0].text, /began empty beside the backup of an earlier history/);
@@ -227,10 +227,10 @@ test('a bucket that hangs lets the member start, and what it has is reported lat
   await site.until(() => restarted.concerns().length === 0);
   restarted.stop();
 
-  for (const configuration of [{ ...founders, startEmpty: true }, founders]) {
+  for (const configuration of [{ ...initialMembers, startEmpty: true }, initialMembers]) {
     const guard = site.guard(configuration);
     const { list } = site.bucket.calls;
-    await guard.watch(member(founders, {}));
+    await guard.watch(member(initialMembers, {}));
     await site.clock.advance(60_000);
     assert.deepEqual([guard.concerns(), site.bucket.calls.list], [[], list]);
   }

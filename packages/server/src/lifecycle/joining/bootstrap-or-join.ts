@@ -5,10 +5,10 @@ import type { Clock, Logger } from '@quorate/replica';
 import {
   type Admission,
   findOwn,
-  findPlace,
+  decideStart,
   hasRunBefore,
   type Joined,
-  type Place,
+  type StartDecision,
 } from '@quorate/replica/internal';
 import type { Identity } from '@quorate/storage';
 import { tokenHashOf } from '../../configuration/cluster-identity.ts';
@@ -32,22 +32,22 @@ export type JoiningHooks = {
   readonly onWaiting?: ((reason: string) => void) | undefined;
 };
 
-/** The wait of a founding member for an objection. */
-export type FoundingWait = {
+/** The wait of an initial member for an objection. */
+export type BootstrapWait = {
   /** Aborted when the member no longer needs the answer. */
   readonly signal: AbortSignal;
   /** Says why the answer takes long. */
   readonly report: (reason: Wording) => void;
 };
 
-export type FoundOrJoinOptions = JoiningHooks & {
+export type BootstrapOrJoinOptions = JoiningHooks & {
   readonly configuration: Pick<
     ServerConfiguration,
     'name' | 'clusterId' | 'memberId' | 'initialCluster' | 'initialAdvertisePeerUrls'
   > &
     SecretUse &
     Partial<Pick<ServerConfiguration, 'initialClusterState' | 'initialClusterToken' | 'hasGivenToken'>>;
-  /** Set if the directory has data with which the member cannot run. Such a member never founds a cluster. */
+  /** Set if the directory has data with which the member cannot run. Such a member never bootstraps a cluster. */
   readonly unusable?: { readonly failure: Error; readonly owner: Identity | null };
   /** Other new members ask here. */
   readonly peerListener: Pick<Listener, 'serve'>;
@@ -56,10 +56,10 @@ export type FoundOrJoinOptions = JoiningHooks & {
   readonly logger: Logger;
   readonly signal: AbortSignal | undefined;
   /**
-   * Asked at most once, before the member founds a cluster that no other member runs yet. Resolves with the error that refuses
+   * Asked at most once, before the member bootstraps a cluster that no other member runs yet. Resolves with the error that refuses
    * the start, or null, and never rejects. The member goes on asking the others meanwhile. Default: nothing objects.
    */
-  readonly objectToFounding?: ((wait: FoundingWait) => Promise<ServerError | null>) | undefined;
+  readonly objectToBootstrap?: ((wait: BootstrapWait) => Promise<ServerError | null>) | undefined;
   readonly limits?: Partial<JoinLimits>;
 };
 
@@ -68,9 +68,9 @@ type JoinLimits = {
   readonly answerTimeoutMs: number;
   /** The pause between two rounds of questions. */
   readonly retryMs: number;
-  /** For how long the member listens before it founds a cluster. Running members greet a lost one at least once a second. */
+  /** For how long the member listens before it bootstraps a cluster. Running members greet a lost one at least once a second. */
   readonly listenMs: number;
-  /** With the state `new`, for how long it waits for silent founding members. One of them may have been restored. */
+  /** With the state `new`, for how long it waits for silent initial members. One of them may have been restored. */
   readonly gatherMs: number;
   /** With the state `existing`, the rounds after which a member that cannot ask to be added gives up. */
   readonly roundsMax: number;
@@ -84,20 +84,20 @@ const defaultLimits: JoinLimits = {
   roundsMax: 60,
 };
 
-/** A member that refuses to found a cluster answers for so many more rounds, so that the other founders come to refuse too. */
+/** A member that refuses to bootstrap a cluster answers for so many more rounds, so that the other initial members come to refuse too. */
 const refusalRounds = 4;
 /** A member that waits says so again when the reason changes, and after this time, in milliseconds. */
 const reportEveryMs = 60_000;
 
 /**
- * The only way in for a member without usable data: it repeats `findPlace` over the network. Resolves to the member's identity
- * when it joins a cluster, and to null if it founds one.
+ * The only way in for a member without usable data: it repeats `decideStart` over the network. Resolves to the member's identity
+ * when it joins a cluster, and to null if it bootstraps one.
  *
  * Rejects with a ServerError: `not-added`, `already-started` or `cluster-unreachable` if it cannot ask to be added,
- * `clusters-differ`, `other-history` or `start-cancelled`. Rejects with the objection of `objectToFounding`, or with the failure
+ * `clusters-differ`, `other-history` or `start-cancelled`. Rejects with the objection of `objectToBootstrap`, or with the failure
  * of unusable data if there is no other member.
  */
-export async function foundOrJoin(options: FoundOrJoinOptions): Promise<Joined | null> {
+export async function bootstrapOrJoin(options: BootstrapOrJoinOptions): Promise<Joined | null> {
   const { configuration, unusable, peerListener, links, clock, signal } = options;
   const { clusterId } = configuration;
   using answers = new NewMemberAnswers({ clusterId, hasData: unusable !== undefined, links, clock });
@@ -112,13 +112,13 @@ export async function foundOrJoin(options: FoundOrJoinOptions): Promise<Joined |
 
 /** The rounds of one start, and what they remember. */
 class Search implements Disposable {
-  readonly #options: FoundOrJoinOptions;
+  readonly #options: BootstrapOrJoinOptions;
   readonly #answers: NewMemberAnswers;
   readonly #limits: JoinLimits;
   readonly #report: (reason: Wording) => void;
   readonly #startedMs: number;
   readonly #listed: readonly string[];
-  readonly #mayFound: boolean;
+  readonly #mayBootstrap: boolean;
   /** Without a secret, a member believes the state `existing`, and `new` until it meets a cluster. Otherwise it finds out. */
   #told: 'new' | 'existing' | null;
   #round = 0;
@@ -130,7 +130,7 @@ class Search implements Disposable {
   #hasReported = false;
   #refusedInRound = Infinity;
 
-  constructor(options: FoundOrJoinOptions, answers: NewMemberAnswers) {
+  constructor(options: BootstrapOrJoinOptions, answers: NewMemberAnswers) {
     const { configuration, unusable, clock } = options;
     const { name, initialCluster, initialClusterState: state = 'auto', listenPeerUrls } = configuration;
     this.#options = options;
@@ -147,7 +147,7 @@ class Search implements Disposable {
     this.#listed = isAlone
       ? []
       : initialCluster.filter((each) => each.name !== name).map((each) => each.peerUrl);
-    this.#mayFound =
+    this.#mayBootstrap =
       !unusable && state !== 'existing' && (isAlone || this.#listed.length < initialCluster.length);
     const told = isAlone ? 'new' : state;
     this.#told = unusable || showsSecret(configuration) || told === 'auto' ? null : told;
@@ -157,7 +157,7 @@ class Search implements Disposable {
     this.#ended.abort();
   }
 
-  /** Founding members that are started together must not lose time. */
+  /** Initial members that are started together must not lose time. */
   get retryMs(): number {
     const { retryMs } = this.#limits;
     return this.#told === 'new' && !this.#hasWaited('gatherMs') ? retryMs / 10 : retryMs;
@@ -171,9 +171,9 @@ class Search implements Disposable {
       (url) => url !== peerUrl,
     );
     if (this.#told === 'existing' && others.length === 0) throw nobodyNamed();
-    const [own, place] = await Promise.all([
+    const [own, decision] = await Promise.all([
       this.#told === null ? ask(peerUrl, this.#options, this.#limits) : null,
-      this.#findPlace(peerUrl, others),
+      this.#decideStart(peerUrl, others),
     ]);
     if (signal?.aborted === true) throw new ServerError('start-cancelled', 'the start was cancelled');
     this.#round += 1;
@@ -184,33 +184,33 @@ class Search implements Disposable {
       if (hasListened) throw unusable.failure;
       return 'again';
     }
-    switch (place.kind) {
+    switch (decision.kind) {
       case 'join':
         this.#options.logger.info({ resolved: 'joining' }, 'joining the cluster');
-        return place.joined;
-      case 'found':
-        return this.#found(place, hasListened, others.length === 0);
+        return decision.joined;
+      case 'bootstrap':
+        return this.#bootstrap(decision, hasListened, others.length === 0);
       case 'apply':
-        return this.#apply(place);
+        return this.#apply(decision);
       case 'wait':
-        if (place.isAdded === true) this.#told = 'existing';
-        return this.#wait(place.reason);
+        if (decision.isAdded === true) this.#told = 'existing';
+        return this.#wait(decision.reason);
       case 'clusters-differ':
       case 'other-history':
       case 'not-added':
       case 'already-started':
-        throw new ServerError(place.kind, place.reason);
+        throw new ServerError(decision.kind, decision.reason);
     }
   }
 
-  async #findPlace(peerUrl: string, others: readonly string[]): Promise<Place> {
+  async #decideStart(peerUrl: string, others: readonly string[]): Promise<StartDecision> {
     const { configuration, unusable } = this.#options;
     const { name, hasGivenToken = false, initialClusterToken = '' } = configuration;
     // A list from DNS has this member under another name.
-    const isFounder = this.#told === null ? this.#mayFound : this.#told === 'new';
-    return findPlace({
+    const isInitialMember = this.#told === null ? this.#mayBootstrap : this.#told === 'new';
+    return decideStart({
       ...{ name, peerUrl, others, admittedAs: this.#admittedAs, heardOf: this.#answers.heardOf },
-      founder: isFounder ? configuration : null,
+      initialMember: isInitialMember ? configuration : null,
       former: unusable?.owner ?? null,
       tokenHash: hasGivenToken ? tokenHashOf(initialClusterToken) : undefined,
       isAddedByOthers: this.#told === 'existing',
@@ -219,18 +219,18 @@ class Search implements Disposable {
     });
   }
 
-  async #found(
-    place: Place & { kind: 'found' },
+  async #bootstrap(
+    decision: StartDecision & { kind: 'bootstrap' },
     hasListened: boolean,
     isAlone: boolean,
   ): Promise<null | 'again'> {
-    const { hasBegun, isUnanimous } = place;
+    const { hasBegun, isUnanimous } = decision;
     const isToldNew = this.#told === 'new';
     if (hasBegun) this.#refusedInRound = Infinity;
-    const objection = hasBegun ? null : await this.#objectionToFounding();
+    const objection = hasBegun ? null : await this.#objectionToBootstrap();
     if (objection === undefined) return 'again';
     if (objection !== null) {
-      if (!isUnanimous) return this.#wait('waiting for the other founding members, which may have data');
+      if (!isUnanimous) return this.#wait('waiting for the other initial members, which may have data');
       if (isAlone && (isToldNew || hasListened)) throw objection;
       if (!isAlone) this.#refusedInRound = Math.min(this.#refusedInRound, this.#round + refusalRounds);
       if (this.#round >= this.#refusedInRound) throw objection;
@@ -239,11 +239,11 @@ class Search implements Disposable {
     const mayGoOn = isToldNew ? isUnanimous || hasBegun || this.#hasWaited('gatherMs') : hasListened;
     if (!mayGoOn) return 'again';
     if (!isToldNew || this.#hasReported || this.#hasWaited('gatherMs'))
-      this.#options.logger.info({ resolved: 'joining' }, 'founding the cluster');
+      this.#options.logger.info({ resolved: 'joining' }, 'bootstrapping the cluster');
     return null;
   }
 
-  async #apply({ admission, urls, silent }: Place & { kind: 'apply' }): Promise<'again'> {
+  async #apply({ admission, urls, silent }: StartDecision & { kind: 'apply' }): Promise<'again'> {
     if (this.#told === 'existing' && admission.replaces === null && silent.length > 0) {
       return this.#wait(
         advice`no member that answers knows this one, but another may: ${joinAdvice(silent, '; ')}`,
@@ -282,15 +282,15 @@ class Search implements Disposable {
     return 'again';
   }
 
-  /** Undefined if it takes longer than a round. What the others have answered is then too old to found a cluster on. */
-  async #objectionToFounding(): Promise<ServerError | null | undefined> {
-    const { objectToFounding, clock } = this.#options;
-    if (objectToFounding === undefined) return null;
+  /** Undefined if it takes longer than a round. What the others have answered is then too old to bootstrap a cluster on. */
+  async #objectionToBootstrap(): Promise<ServerError | null | undefined> {
+    const { objectToBootstrap, clock } = this.#options;
+    if (objectToBootstrap === undefined) return null;
     if (this.#hasAskedForObjection) return this.#objection;
     this.#hasAskedForObjection = true;
     const round = Promise.withResolvers<void>();
     const timer = clock.setTimer(this.#limits.retryMs, round.resolve);
-    void objectToFounding({ signal: this.#ended.signal, report: this.#report }).then((objection) => {
+    void objectToBootstrap({ signal: this.#ended.signal, report: this.#report }).then((objection) => {
       this.#objection = objection;
       timer.cancel();
       round.resolve();
@@ -308,7 +308,7 @@ class Search implements Disposable {
 export function admitsItself({
   configuration,
   admit,
-}: Pick<FoundOrJoinOptions, 'configuration' | 'admit'>): boolean {
+}: Pick<BootstrapOrJoinOptions, 'configuration' | 'admit'>): boolean {
   return showsSecret(configuration) || admit !== undefined;
 }
 
@@ -316,7 +316,7 @@ async function apply(
   admission: Admission,
   url: string | undefined,
   applicant: MemberId,
-  options: FoundOrJoinOptions,
+  options: BootstrapOrJoinOptions,
 ): Promise<MemberId | null> {
   const { peerUrl, replaces } = admission;
   let id: MemberId | null = null;
@@ -334,7 +334,7 @@ export function reporter({
   logger,
   onWaiting,
   signal,
-}: FoundOrJoinOptions): (reason: Wording) => void {
+}: BootstrapOrJoinOptions): (reason: Wording) => void {
   /** The reasons of different members alternate. */
   const reported = new Set<string>();
   let sinceMs = clock.monotonicMs();

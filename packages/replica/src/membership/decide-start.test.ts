@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type MemberAddress, toLogIndex, toMemberId } from '@quorate/raft';
-import { type Description, findPlace, type Seeker } from './find-place.ts';
+import { type Description, decideStart, type Seeker } from './decide-start.ts';
 
 const at = (id: bigint, url: string): MemberAddress => ({ id: toMemberId(id), name: url, peerUrls: [url] });
 const [a, b, c, successor] = [at(1n, 'a'), at(2n, 'b'), at(3n, 'c'), at(4n, 'a')];
@@ -16,12 +16,12 @@ function running(voting: MemberAddress[], learning: MemberAddress[] = []): Descr
 }
 
 async function decide(answers: Record<string, Description>, seeker: Partial<Seeker> = {}): Promise<string> {
-  const place = await findPlace({
+  const decision = await decideStart({
     ...{
       name: 'a',
       peerUrl: 'a',
       others: ['b', 'c'],
-      founder: ids,
+      initialMember: ids,
       former: null,
       admittedAs: null,
       heardOf: 0,
@@ -32,12 +32,12 @@ async function decide(answers: Record<string, Description>, seeker: Partial<Seek
     },
     ...seeker,
   });
-  if (place.kind !== 'apply') return place.kind;
-  return `${place.admission.becomesVoter ? 'voter' : 'learner'} for ${place.admission.replaces}`;
+  if (decision.kind !== 'apply') return decision.kind;
+  return `${decision.admission.becomesVoter ? 'voter' : 'learner'} for ${decision.admission.replaces}`;
 }
 
-test('founds only with members that are all empty and have the same list', async () => {
-  assert.equal(await decide({ b: empty, c: empty }), 'found');
+test('bootstraps only with members that are all empty and have the same list', async () => {
+  assert.equal(await decide({ b: empty, c: empty }), 'bootstrap');
   assert.equal(await decide({ b: empty }), 'wait');
   assert.equal(await decide({ b: empty, c: { ...empty, clusterId: 8n } }), 'wait');
   assert.equal(await decide({ b: empty, c: { ...empty, isIncomplete: true } }), 'wait');
@@ -45,7 +45,7 @@ test('founds only with members that are all empty and have the same list', async
 });
 
 test('unusable data is replaced only in its own cluster, and at its own URL', async () => {
-  const damaged = { founder: null, former: ids };
+  const damaged = { initialMember: null, former: ids };
   assert.equal(await decide({ b: empty, c: empty }, damaged), 'wait');
   assert.equal(await decide({ b: running([b, c], [{ ...a, name: '' }]) }, damaged), 'learner for 1');
   assert.equal(await decide({ b: running([b, c]) }, damaged), 'voter for null');
@@ -73,7 +73,7 @@ test('a member that was given a token joins only a cluster with that token', asy
 });
 
 test('unusable data gives way only to its own history', async () => {
-  const damaged = { founder: null, former: { ...ids, history: { id: 1n, index: 3 } } };
+  const damaged = { initialMember: null, former: { ...ids, history: { id: 1n, index: 3 } } };
   const of = (id: bigint) => ({ ...running([a, b, c]), history: history(id) });
   assert.equal(await decide({ b: of(1n), c: of(1n) }, damaged), 'voter for 1');
   assert.equal(await decide({ b: of(2n), c: of(2n) }, damaged), 'other-history');
@@ -81,13 +81,13 @@ test('unusable data gives way only to its own history', async () => {
   assert.equal(await decide({ b: of(1n), c: of(2n) }), 'wait');
 
   const without = async (more) =>
-    decide({ b: of(1n), c: of(1n) }, { founder: null, former: { ...ids, ...more } });
+    decide({ b: of(1n), c: of(1n) }, { initialMember: null, former: { ...ids, ...more } });
   assert.equal(await without({}), 'other-history');
   assert.equal(await without({ unpublished: true, restoredFrom: [] }), 'other-history');
   assert.equal(await without({ unpublished: true }), 'voter for 1');
 });
 
-test('a founding member without data joins the restored cluster that lists it', async () => {
+test('an initial member without data joins the restored cluster that lists it', async () => {
   const { configuration } = running([a, b, c]).settled!;
   const settled = { index: toLogIndex(1), configuration };
   const restored = { ...empty, clusterId: 8n, settled, restoredFrom: [7n], history: unnamed };
@@ -105,10 +105,10 @@ test('a founding member without data joins the restored cluster that lists it', 
   const isToldNew = true;
   assert.equal(await decide({ b: restored }, { isToldNew }), 'join');
   assert.equal(await decide({ b: loading }, { isToldNew }), 'wait');
-  assert.equal(await decide({}, { isToldNew }), 'found');
+  assert.equal(await decide({}, { isToldNew }), 'bootstrap');
 });
 
-test('a member that is told to be new founds nothing beside a cluster that answers', async () => {
+test('a member that is told to be new bootstraps nothing beside a cluster that answers', async () => {
   const told = { isToldNew: true };
   const other = (description: Description): Description => ({ ...description, clusterId: 8n });
   assert.equal(await decide({ b: other(running([b])), c: empty }, told), 'not-added');
@@ -116,7 +116,11 @@ test('a member that is told to be new founds nothing beside a cluster that answe
   assert.equal(await decide({ b: running([b]), c: empty }, told), 'not-added');
   assert.equal(await decide({ b: other(running([successor, b])) }, told), 'already-started');
   const waiting = other({ ...running([successor, b]), started: [] });
-  assert.equal(await decide({ b: waiting }, told), 'found', 'a founder with a wrong token holds nobody up');
+  assert.equal(
+    await decide({ b: waiting }, told),
+    'bootstrap',
+    'an initial member with a wrong token holds nobody up',
+  );
   const history = { id: 5n, index: 3, isCommitted: true, durableCommit: 3 };
   assert.equal(await decide({ b: { ...waiting, history } }, told), 'clusters-differ');
   const ask = async (url: string) => ({ url, problem: 'unknown certificate', isUnknown: true });
@@ -124,12 +128,12 @@ test('a member that is told to be new founds nothing beside a cluster that answe
 
   assert.equal(await decide({ b: other(running([b], [successor])) }, told), 'join');
   assert.equal(await decide({ b: other(running([b, c], [successor])) }, told), 'wait');
-  // A founder that starts late takes its id, also beside a member with a wrong list.
+  // An initial member that starts late takes its id, also beside a member with a wrong list.
   const begun = { ...running([a, b, c]), started: [b.id] };
-  assert.equal(await decide({ b: begun, c: other(running([c])) }, told), 'found');
+  assert.equal(await decide({ b: begun, c: other(running([c])) }, told), 'bootstrap');
 });
 
-test('a founding member joins a restored cluster whose members have their configuration from a later snapshot', async () => {
+test('an initial member joins a restored cluster whose members have their configuration from a later snapshot', async () => {
   const restored = {
     ...running([a, b, c]),
     clusterId: 8n,

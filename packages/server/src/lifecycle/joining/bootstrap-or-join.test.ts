@@ -3,8 +3,8 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { after, describe, test } from 'node:test';
 import { RecordingLogger } from '@quorate/api/testing';
 import { type Configuration, type MemberAddress, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
-import { clusterIdentity, foundingConfiguration } from '../../configuration/cluster-identity.ts';
-import type { FoundingMember } from '../../configuration/founding-members.ts';
+import { clusterIdentity, bootstrapConfiguration } from '../../configuration/cluster-identity.ts';
+import type { InitialMember } from '../../configuration/initial-members.ts';
 import { encodeFrame } from '../../network/peer/frame.ts';
 import { encodeHello } from '../../network/peer/greeting.ts';
 import { type ClusterDescription, encodeDescription } from '../../network/peer/inquiry.ts';
@@ -13,7 +13,7 @@ import { PlainLinks } from '../../network/peer/peer-links.ts';
 import { portOf } from '../../network/peer/testing/peer-host.ts';
 import { SystemClock } from '../../platform/system-clock.ts';
 import { until } from '../../testing/until.ts';
-import { foundOrJoin } from './found-or-join.ts';
+import { bootstrapOrJoin } from './bootstrap-or-join.ts';
 
 const servers: Server[] = [];
 after(() => {
@@ -79,18 +79,18 @@ async function running(usualId: bigint, reply: () => Reply | null): Promise<stri
 function place(
   name: string,
   { url, listener }: Port,
-  founders: readonly FoundingMember[],
+  initialMembers: readonly InitialMember[],
   {
     logger = new RecordingLogger(),
     signal,
     listenMs = 0,
   }: { logger?: RecordingLogger; signal?: AbortSignal; listenMs?: number } = {},
 ) {
-  const { clusterId, members } = clusterIdentity('token', founders);
+  const { clusterId, members } = clusterIdentity('token', initialMembers);
   const memberId = members.find(({ peerUrls }) => peerUrls.includes(url))?.id ?? toMemberId(99n);
-  return foundOrJoin({
+  return bootstrapOrJoin({
     configuration: {
-      ...{ name, clusterId, memberId, initialCluster: founders, initialAdvertisePeerUrls: [url] },
+      ...{ name, clusterId, memberId, initialCluster: initialMembers, initialAdvertisePeerUrls: [url] },
     },
     peerListener: listener,
     links: new PlainLinks(false),
@@ -101,8 +101,8 @@ function place(
   });
 }
 
-function emptyMember(founders: readonly FoundingMember[]): NewMemberAnswers {
-  const { clusterId } = clusterIdentity('token', founders);
+function emptyMember(initialMembers: readonly InitialMember[]): NewMemberAnswers {
+  const { clusterId } = clusterIdentity('token', initialMembers);
   return new NewMemberAnswers({
     clusterId,
     hasData: false,
@@ -111,25 +111,25 @@ function emptyMember(founders: readonly FoundingMember[]): NewMemberAnswers {
   });
 }
 
-const named = (...urls: readonly string[]): readonly FoundingMember[] =>
+const named = (...urls: readonly string[]): readonly InitialMember[] =>
   urls.map((peerUrl, index) => ({ name: `n${index + 1}`, peerUrl }));
 
 describe('a member without data', () => {
-  test('founds the cluster when all founding members are there, and not before', async () => {
+  test('bootstraps the cluster when all initial members are there, and not before', async () => {
     const [first, second, third] = await Promise.all([openPort(), openPort(), openPort()]);
-    const founders = named(first.url, second.url, third.url);
+    const initialMembers = named(first.url, second.url, third.url);
     const loggers = [new RecordingLogger(), new RecordingLogger()] as const;
     let decided = 0;
     const found = async (name: string, port: Port, logger = new RecordingLogger()): Promise<void> => {
-      assert.equal(await place(name, port, founders, { logger }), null);
+      assert.equal(await place(name, port, initialMembers, { logger }), null);
       decided += 1;
       // From now on it runs, and still knows no configuration.
-      const answers = emptyMember(founders);
+      const answers = emptyMember(initialMembers);
       port.listener.serve((socket) => answers.accept(socket));
     };
     const early = [found('n1', first, loggers[0]), found('n2', second, loggers[1])];
     await until('both wait', () =>
-      loggers.every((each) => each.count('waiting for the founding members') > 0),
+      loggers.every((each) => each.count('waiting for the initial members') > 0),
     );
     assert.equal(decided, 0);
     await Promise.all([...early, found('n3', third)]);
@@ -146,9 +146,9 @@ describe('a member without data', () => {
     const logger = new RecordingLogger();
     const stop = new AbortController();
     context.after(() => stop.abort());
-    const founders = named(port.url, other, 'http://127.0.0.1:1');
-    reply = { ...reply, clusterId: clusterIdentity('token', founders).clusterId };
-    const waiting = place('n1', port, founders, { logger, signal: stop.signal });
+    const initialMembers = named(port.url, other, 'http://127.0.0.1:1');
+    reply = { ...reply, clusterId: clusterIdentity('token', initialMembers).clusterId };
+    const waiting = place('n1', port, initialMembers, { logger, signal: stop.signal });
     await until(
       'it asks in silence',
       () => logger.count(`${other} is ready`) > 0 && inquiries > logger.lines.length + 10,
@@ -159,26 +159,28 @@ describe('a member without data', () => {
     await assert.rejects(waiting, { code: 'start-cancelled' });
   });
 
-  test('is alone if nobody else founds the cluster', async () => {
+  test('is alone if nobody else bootstraps the cluster', async () => {
     const port = await openPort();
     assert.equal(await place('n1', port, named(port.url)), null);
   });
 
-  test('starts late in the cluster that the others have founded', async () => {
+  test('starts late in the cluster that the others have bootstrapped', async () => {
     const port = await openPort();
     let configuration: Configuration | null = null;
     const other = await running(0n, () => null);
-    const founders = named(port.url, other);
-    const { clusterId, members } = clusterIdentity('token', founders);
-    configuration = foundingConfiguration(members);
+    const initialMembers = named(port.url, other);
+    const { clusterId, members } = clusterIdentity('token', initialMembers);
+    configuration = bootstrapConfiguration(members);
     const started = members.filter(({ peerUrls }) => peerUrls.includes(other)).map(({ id }) => id);
     const answering = await running(clusterId, () => configuration && { configuration, started });
     // Its URL is not that of the configuration, which nobody checks here.
-    const asked = [founders[0], { name: 'n2', peerUrl: answering }].filter((each) => each !== undefined);
+    const asked = [initialMembers[0], { name: 'n2', peerUrl: answering }].filter(
+      (each) => each !== undefined,
+    );
     const own = members.find(({ peerUrls }) => peerUrls.includes(port.url));
     assert(own !== undefined);
     const options = { clusterId, memberId: own.id, initialCluster: asked };
-    const found = await foundOrJoin({
+    const found = await bootstrapOrJoin({
       configuration: { ...options, name: 'n1', initialAdvertisePeerUrls: [port.url] },
       peerListener: port.listener,
       links: new PlainLinks(false),
@@ -197,7 +199,7 @@ describe('a member without data', () => {
     const withLearner = (url: string, ...voters: readonly MemberAddress[]): Configuration => {
       const learner = self(url);
       return {
-        ...foundingConfiguration(voters),
+        ...bootstrapConfiguration(voters),
         learners: [learner.id],
         addresses: [...voters, learner],
       };
@@ -206,12 +208,12 @@ describe('a member without data', () => {
     async function beside(reply: (url: string, runningUrl: string) => Reply): Promise<unknown> {
       const port = await openPort();
       const url: string = await running(0xc1n, () => reply(port.url, url));
-      // One founding member does not answer: it cannot hide what the other one knows.
+      // One initial member does not answer: it cannot hide what the other one knows.
       return place('n1', port, named(port.url, url, 'http://127.0.0.1:1'));
     }
 
-    test('must be added, also if it is a founding member that was removed', async () => {
-      const configuration = foundingConfiguration([other]);
+    test('must be added, also if it is an initial member that was removed', async () => {
+      const configuration = bootstrapConfiguration([other]);
       await assert.rejects(
         beside(() => ({ configuration, started: [other.id] })),
         { code: 'not-added' },
@@ -220,7 +222,7 @@ describe('a member without data', () => {
 
     test('must be replaced if it has run before', async () => {
       const reply = (url: string): Reply => {
-        const configuration = foundingConfiguration([other, self(url)]);
+        const configuration = bootstrapConfiguration([other, self(url)]);
         return { configuration, started: [other.id, self(url).id] };
       };
       await assert.rejects(beside(reply), { code: 'already-started' });
@@ -245,7 +247,7 @@ describe('a member without data', () => {
       const own = self(port.url);
       let voters: MemberAddress[] = [];
       const started = () => ({
-        configuration: foundingConfiguration([...voters, own]),
+        configuration: bootstrapConfiguration([...voters, own]),
         started: [...voters, own].map(({ id }) => id),
       });
       const [second, third] = [await running(0xc1n, started), await running(0xc1n, started)];
@@ -271,28 +273,28 @@ describe('a member without data', () => {
     const other = { id: toMemberId(1n), name: 'n2', peerUrls: ['http://127.0.0.1:1'] };
     let twin = '';
     const configuration = () =>
-      foundingConfiguration([{ id: toMemberId(4n), name: 'n1', peerUrls: [twin] }, other]);
+      bootstrapConfiguration([{ id: toMemberId(4n), name: 'n1', peerUrls: [twin] }, other]);
     const reply = () => ({ configuration: configuration(), started: [other.id, toMemberId(4n)] });
     // The name in the URL of this member leads to the other process.
     twin = await running(0xc1n, () => ({ ...reply(), memberId: toMemberId(4n) }));
     const url = await running(0xc1n, reply);
-    const founders = named(twin, url);
-    const waiting = place('n1', { ...port, url: twin }, founders, { logger, signal: stop.signal });
+    const initialMembers = named(twin, url);
+    const waiting = place('n1', { ...port, url: twin }, initialMembers, { logger, signal: stop.signal });
     await until('it waits', () => logger.count('another process runs as this member') === 1);
     stop.abort();
     await assert.rejects(waiting, { code: 'start-cancelled' });
   });
 
-  test('founds nothing while a running member greets it that none of the others knows', async () => {
+  test('bootstraps nothing while a running member greets it that none of the others knows', async () => {
     const [port, second] = await Promise.all([openPort(), openPort()]);
-    const founders = named(port.url, second.url);
-    const [self] = clusterIdentity('token', founders).members;
+    const initialMembers = named(port.url, second.url);
+    const [self] = clusterIdentity('token', initialMembers).members;
     assert(self !== undefined);
-    const answers = emptyMember(founders);
+    const answers = emptyMember(initialMembers);
     second.listener.serve((socket) => answers.accept(socket));
     const stop = new AbortController();
     const logger = new RecordingLogger();
-    const waiting = place('n1', port, founders, { logger, signal: stop.signal, listenMs: 60_000 });
+    const waiting = place('n1', port, initialMembers, { logger, signal: stop.signal, listenMs: 60_000 });
     // It joined later, so its configuration is not the first one. Its cluster was recovered, and has another id.
     const own = {
       clusterId: 0xc2n,
@@ -310,37 +312,37 @@ describe('a member without data', () => {
     await assert.rejects(waiting, { code: 'start-cancelled' });
   });
 
-  test('founds nothing while a member with data cannot say yet who has run', async () => {
+  test('bootstraps nothing while a member with data cannot say yet who has run', async () => {
     const port = await openPort();
     // Such a member repairs its state machine, or has not read its log yet. It may know no configuration at first.
     const replies: Reply[] = [];
     const other = await running(0n, () => replies.shift() ?? null);
-    const founders = named(port.url, other);
-    const { clusterId, members } = clusterIdentity('token', founders);
-    const configuration = foundingConfiguration(members);
+    const initialMembers = named(port.url, other);
+    const { clusterId, members } = clusterIdentity('token', initialMembers);
+    const configuration = bootstrapConfiguration(members);
     replies.push({ clusterId, configuration: null, started: [], isIncomplete: true });
     replies.push({ clusterId, configuration, started: [], isIncomplete: true });
     replies.push({ clusterId, configuration, started: members.map(({ id }) => id) });
-    await assert.rejects(place('n1', port, founders), { code: 'already-started' });
+    await assert.rejects(place('n1', port, initialMembers), { code: 'already-started' });
   });
 
-  test('waits until it is stopped while a founding member does not answer', async () => {
+  test('waits until it is stopped while an initial member does not answer', async () => {
     const port = await openPort();
     const stop = new AbortController();
     const logger = new RecordingLogger();
     const waiting = place('n1', port, named(port.url, 'http://127.0.0.1:1'), { logger, signal: stop.signal });
-    await until('it waits', () => logger.count('waiting for the founding members') === 1);
+    await until('it waits', () => logger.count('waiting for the initial members') === 1);
     stop.abort();
     await assert.rejects(waiting, { code: 'start-cancelled' });
   });
 });
 
 describe('a member that is told to be new', async () => {
-  async function start(other: string, options: Partial<Parameters<typeof foundOrJoin>[0]>) {
+  async function start(other: string, options: Partial<Parameters<typeof bootstrapOrJoin>[0]>) {
     const { url, listener } = await openPort();
     const initialCluster = named(url, other);
     const ids = { clusterId: 1n, memberId: toMemberId(9n), initialClusterState: 'new' } as const;
-    const result = foundOrJoin({
+    const result = bootstrapOrJoin({
       configuration: { ...ids, name: 'n1', initialCluster, initialAdvertisePeerUrls: [url] },
       ...{ peerListener: listener, links: new PlainLinks(false), clock: new SystemClock() },
       ...{ logger: new RecordingLogger(), signal: undefined },
@@ -356,9 +358,9 @@ describe('a member that is told to be new', async () => {
 
   test('notices a cluster while it waits for its backup, and ends that search', async () => {
     let search: AbortSignal | undefined;
-    const reply = { configuration: foundingConfiguration(others), started: [] };
+    const reply = { configuration: bootstrapConfiguration(others), started: [] };
     const { result } = await start(await running(2n, () => (search ? reply : null)), {
-      objectToFounding: async ({ signal }) => {
+      objectToBootstrap: async ({ signal }) => {
         search = signal;
         return Promise.withResolvers<null>().promise;
       },
@@ -367,12 +369,12 @@ describe('a member that is told to be new', async () => {
     assert.equal(search?.aborted, true);
   });
 
-  test('founds nothing when the cluster that has added it falls silent', async () => {
+  test('bootstraps nothing when the cluster that has added it falls silent', async () => {
     const replies: Reply[] = [];
     const { url, result } = await start(await running(2n, () => replies.pop() ?? null), {});
     const added = { id: toMemberId(5n), name: '', peerUrls: [url] };
     const configuration = {
-      ...foundingConfiguration(others),
+      ...bootstrapConfiguration(others),
       learners: [added.id],
       addresses: [...others, added],
     };

@@ -1,4 +1,4 @@
-import { foundersRecordName } from '@quorate/backup/internal';
+import { bootstrapRecordName } from '@quorate/backup/internal';
 import { hasStaleReport, standingStaleReports } from '@quorate/kv/internal';
 import type { diagnostics } from '@quorate/protocol';
 import { advice, flags, logged, setting } from '@quorate/protocol/internal';
@@ -8,23 +8,23 @@ import { sourcesOf, staleAlarms } from '@quorate/replica/internal';
 import type { FileSystem } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ServerError } from '../../server-error.ts';
-import type { FoundingWait } from '../joining/found-or-join.ts';
+import type { BootstrapWait } from '../joining/bootstrap-or-join.ts';
 import {
-  type FoundingNote,
-  readFoundingNote,
-  removeFoundingNote,
-  writeFoundingNote,
-} from './founding-note.ts';
+  type BootstrapNote,
+  readBootstrapNote,
+  removeBootstrapNote,
+  writeBootstrapNote,
+} from './bootstrap-note.ts';
 import type { OwnBackup, Search } from './own-backup.ts';
 import { describeBackup, restoreStep } from './restore-advice.ts';
 import { searchBucket } from './search-bucket.ts';
 import { searchFolder } from './search-folder.ts';
 import { searchPatiently } from './search-patiently.ts';
 
-export type FoundingGuardOptions = {
+export type BootstrapGuardOptions = {
   readonly configuration: ServerConfiguration;
-  /** The configuration with the founding members, which may need DNS. */
-  readonly founders: () => Promise<ServerConfiguration>;
+  /** The configuration with the initial members, which may need DNS. */
+  readonly initialMembers: () => Promise<ServerConfiguration>;
   readonly backup: Pick<BackupOptions, 'bucket' | 'sealer'> | undefined;
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
@@ -39,30 +39,30 @@ const startEmpty = flags({ 'start-empty': true });
 
 /**
  * Keeps an empty cluster from starting beside its own backup, where it would give out revisions and fencing tokens again.
- * A backup can be out of reach at that moment, and a folder that is not mounted looks empty. So a founding member goes on
+ * A backup can be out of reach at that moment, and a folder that is not mounted looks empty. So an initial member goes on
  * searching while it runs, and raises the alarm STALE for what it finds.
  */
-export class FoundingGuard {
-  readonly #options: FoundingGuardOptions;
+export class BootstrapGuard {
+  readonly #options: BootstrapGuardOptions;
   readonly #stopped = new AbortController();
   #timer: Timer | null = null;
   #startedMs = 0;
-  /** Whether this start has asked the bucket, and got no objection. Otherwise another founder has decided, and watches it. */
+  /** Whether this start has asked the bucket, and got no objection. Otherwise another initial member has decided, and watches it. */
   #hasPassedBucket = false;
-  /** Whether this member has decided to found the cluster. Otherwise the others may have been told to start empty. */
+  /** Whether this member has decided to bootstrap the cluster. Otherwise the others may have been told to start empty. */
   #hasDecided = false;
-  #areFoundersRecorded = false;
-  #note: FoundingNote | null = null;
+  #areInitialMembersRecorded = false;
+  #note: BootstrapNote | null = null;
   #found: OwnBackup | null = null;
   #member: Member | null = null;
   #hasRaisedAlarm = false;
 
-  constructor(options: FoundingGuardOptions) {
+  constructor(options: BootstrapGuardOptions) {
     this.#options = options;
   }
 
-  /** The error that refuses to found the cluster, or null. `searchPatiently` says how long that takes. */
-  async objection(wait: FoundingWait): Promise<ServerError | null> {
+  /** The error that refuses to bootstrap the cluster, or null. `searchPatiently` says how long that takes. */
+  async objection(wait: BootstrapWait): Promise<ServerError | null> {
     const { configuration, backup, fileSystem, logger } = this.#options;
     const { backupDir } = configuration;
     if (configuration.startEmpty === true) {
@@ -74,16 +74,16 @@ export class FoundingGuard {
       );
       return null;
     }
-    const founders = await this.#options.founders();
+    const initialMembers = await this.#options.initialMembers();
     const [inBucket, inFolder] = await Promise.all([
       backup &&
         this.#searchFirst(backup.bucket.url, wait, async (progress) =>
-          searchBucket(backup, { founders, ...progress }),
+          searchBucket(backup, { initialMembers, ...progress }),
         ),
       backupDir === null
         ? null
         : this.#searchFirst(backupDir, wait, async (progress) =>
-            searchFolder(fileSystem, backupDir, { founders, ...progress }),
+            searchFolder(fileSystem, backupDir, { initialMembers, ...progress }),
           ),
     ]);
     if (wait.signal.aborted) return null;
@@ -93,7 +93,7 @@ export class FoundingGuard {
     if (found === null) return null;
     return new ServerError(
       'backup-exists',
-      advice`this member has no data and would bootstrap an empty cluster, but ${describeBackup(found)}. If the data is only missing, as on a volume that is not mounted, bring it back. If it is lost, restore one member and then start all as usual: ${restoreStep(found, founders)}. To start empty on purpose, start the members once with ${startEmpty}`,
+      advice`this member has no data and would bootstrap an empty cluster, but ${describeBackup(found)}. If the data is only missing, as on a volume that is not mounted, bring it back. If it is lost, restore one member and then start all as usual: ${restoreStep(found, initialMembers)}. To start empty on purpose, start the members once with ${startEmpty}`,
     );
   }
 
@@ -127,23 +127,23 @@ export class FoundingGuard {
     this.#stopped.abort();
   }
 
-  async #noteFor({ directory: { identity } }: Member): Promise<FoundingNote | null> {
+  async #noteFor({ directory: { identity } }: Member): Promise<BootstrapNote | null> {
     const { configuration, clock } = this.#options;
     const { dataDir, backupDir } = configuration;
-    const isFounder = identity.joinedAt === undefined && sourcesOf(identity) === null;
-    if (configuration.startEmpty === true || !isFounder) {
-      await removeFoundingNote(dataDir);
+    const isInitialMember = identity.joinedAt === undefined && sourcesOf(identity) === null;
+    if (configuration.startEmpty === true || !isInitialMember) {
+      await removeBootstrapNote(dataDir);
       return null;
     }
-    const note = this.#hasPassedBucket || this.#hasDecided ? null : await readFoundingNote(dataDir);
+    const note = this.#hasPassedBucket || this.#hasDecided ? null : await readBootstrapNote(dataDir);
     const hasWork = this.#hasPassedBucket || backupDir !== null;
     if (note !== null || identity.unpublished !== true || !hasWork) return note;
     const made = {
-      foundedMs: Math.floor(clock.wallMs()),
+      bootstrappedMs: Math.floor(clock.wallMs()),
       watchesBucket: this.#hasPassedBucket,
       raisesAlarm: this.#hasDecided,
     };
-    await writeFoundingNote(dataDir, made);
+    await writeBootstrapNote(dataDir, made);
     return made;
   }
 
@@ -152,7 +152,7 @@ export class FoundingGuard {
     const { clock, logger } = this.#options;
     let hasFailed = false;
     try {
-      await this.#recordFounders(member);
+      await this.#recordInitialMembers(member);
       await this.#searchAgain(member);
     } catch (error) {
       hasFailed = true;
@@ -169,31 +169,32 @@ export class FoundingGuard {
   }
 
   /** Lets this member find the backup if it loses its data, although its list and token give another cluster id. */
-  async #recordFounders(member: Member): Promise<void> {
+  async #recordInitialMembers(member: Member): Promise<void> {
     const { configuration, backup } = this.#options;
     const { clusterId } = member.status();
-    const { clusterId: foundersId, discovery, initialCluster, name: own } = configuration;
+    const { clusterId: bootstrapId, discovery, initialCluster, name: own } = configuration;
     const isListed = discovery === null && initialCluster.some((one) => one.name === own);
-    if (backup === undefined || this.#areFoundersRecorded || !isListed || foundersId === clusterId) return;
-    const name = foundersRecordName({ foundersId, clusterId });
+    if (backup === undefined || this.#areInitialMembersRecorded || !isListed || bootstrapId === clusterId)
+      return;
+    const name = bootstrapRecordName({ bootstrapId, clusterId });
     await backup.bucket.create(name, backup.sealer.seal(name, new Uint8Array(0)), this.#stopped.signal);
-    this.#areFoundersRecorded = true;
+    this.#areInitialMembersRecorded = true;
   }
 
   async #searchAgain(member: Member): Promise<void> {
     const { configuration, backup, fileSystem, logger } = this.#options;
     if (this.#note === null) return;
     if (isAccepted(member)) {
-      await removeFoundingNote(configuration.dataDir);
+      await removeBootstrapNote(configuration.dataDir);
       this.#note = null;
       this.#found = null;
       return;
     }
-    const { foundedMs, watchesBucket, raisesAlarm } = this.#note;
+    const { bootstrappedMs, watchesBucket, raisesAlarm } = this.#note;
     const { clusterId, historyId, configuration: inForce } = member.status();
     const search: Search = {
-      founders: { clusterId, members: inForce.addresses },
-      running: { foundedMs, historyId },
+      initialMembers: { clusterId, members: inForce.addresses },
+      running: { bootstrappedMs, historyId },
       signal: this.#stopped.signal,
     };
     let found = backup !== undefined && watchesBucket ? await searchBucket(backup, search) : null;
@@ -225,7 +226,7 @@ export class FoundingGuard {
   /** Null also if the search is given up. */
   async #searchFirst(
     source: string,
-    wait: FoundingWait,
+    wait: BootstrapWait,
     search: Parameters<typeof searchPatiently>[0],
   ): Promise<OwnBackup | null> {
     const { configuration, clock, logger } = this.#options;
