@@ -14,14 +14,18 @@ function mutation(
 export const downtimeMutations: readonly Mutation[] = [
   mutation(
     'downtime-does-not-count',
-    'a new leader gives a key the rest of its TTL, whatever the date',
-    ['leases/lease-timekeeper', 'Math.min(lease.remainingMs, untilDateMs)', 'lease.remainingMs'],
+    'a new leader gives a key the rest of its TTL, whatever the wall-clock time',
+    ['leases/lease-timekeeper', 'Math.min(lease.remainingMs, untilWallMs)', 'lease.remainingMs'],
     'fast-clock-after-downtime',
   ),
   mutation(
     'split-date-stays',
     'a leader that has begun with a slow clock never judges the keys again',
-    ['leases/lease-timekeeper', 'if (gainMs <= dateToleranceMs) return;', 'if (gainMs < Infinity) return;'],
+    [
+      'leases/lease-timekeeper',
+      'if (gainMs <= wallTimeToleranceMs) return;',
+      'if (gainMs < Infinity) return;',
+    ],
     'slow-clock-after-downtime',
   ),
   mutation(

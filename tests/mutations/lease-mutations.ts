@@ -193,9 +193,9 @@ export const leaseMutations: readonly Mutation[] = [
     name: 'split-date-decides-for-good',
     fault: 'a leader that began while the voters disagreed never counts the downtime',
     edits: [
-      { file: `${leases}/lease-timekeeper.ts`, find: 'this.#leadership.doubtMs > 0', replace: 'false' },
+      { file: `${leases}/lease-timekeeper.ts`, find: 'this.#leadership.uncertaintyMs > 0', replace: 'false' },
     ],
-    detectors: [tests(`${leases}/dated-leases.test.ts`)],
+    detectors: [tests(`${leases}/wall-clock-leases.test.ts`)],
   },
   {
     name: 'checkpoint-erases-downtime',
@@ -203,17 +203,17 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${leases}/lease-timekeeper.ts`,
-        find: ' || wouldExtend(this.#store.lease(timed.id), leftMs, date)',
+        find: ' || wouldExtend(this.#store.lease(timed.id), leftMs, wallTime)',
         replace: '',
       },
     ],
-    detectors: [tests(`${leases}/dated-leases.test.ts`)],
+    detectors: [tests(`${leases}/wall-clock-leases.test.ts`)],
   },
   {
     name: 'ttl-stops-in-a-backlog',
     fault: 'a long deletion is added to the TTL of every key',
     edits: [{ file: `${leases}/lease-timekeeper.ts`, find: ' + this.#clock.stoppedMs', replace: '' }],
-    detectors: [tests(`${leases}/dated-leases.test.ts`)],
+    detectors: [tests(`${leases}/wall-clock-leases.test.ts`)],
   },
   {
     name: 'pause-goes-unnoticed',
@@ -225,13 +225,13 @@ export const leaseMutations: readonly Mutation[] = [
         replace: 'true',
       },
     ],
-    detectors: [tests(`${leases}/dated-leases.test.ts`)],
+    detectors: [tests(`${leases}/wall-clock-leases.test.ts`)],
   },
   {
     name: 'first-ttl-has-the-own-date',
-    fault: 'a member dates a key before it has compared the clocks, so a new leader may delete it at once',
-    edits: [{ file: `${leases}/date-gate.ts`, find: '#isOpen = false;', replace: '#isOpen = true;' }],
-    detectors: [tests(`${leases}/dated-leases.test.ts`)],
+    fault: 'a member stamps a key before it has compared the clocks, so a new leader may delete it at once',
+    edits: [{ file: `${leases}/wall-time-gate.ts`, find: '#isOpen = false;', replace: '#isOpen = true;' }],
+    detectors: [tests(`${leases}/wall-clock-leases.test.ts`)],
   },
   {
     name: 'lease-never-ends',
@@ -239,7 +239,7 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${leases}/lease-timekeeper.ts`,
-        find: 'this.#checkDate(next.value, this.#timedLease(next.value), nowMs);',
+        find: 'this.#checkEndTime(next.value, this.#timedLease(next.value), nowMs);',
         replace: '',
       },
     ],

@@ -67,8 +67,8 @@ export const operationsMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/driver/corruption-gate.ts`,
-        find: 'if (!this.isDoubted) return;',
-        replace: 'if (!this.isDoubted || !this.isUnopposed) return;',
+        find: 'if (!this.isUncertain) return;',
+        replace: 'if (!this.isUncertain || !this.isUnopposed) return;',
       },
     ],
     detectors: [tests(alarmTests)],
@@ -256,11 +256,11 @@ export const operationsMutations: readonly Mutation[] = [
   },
   {
     name: 'retention-believes-a-jump',
-    fault: 'a date that jumps ahead compacts young history',
+    fault: 'a clock that jumps ahead compacts young history',
     edits: [
       {
         file: 'packages/replica/src/history/history-retention.ts',
-        find: 'ageMs + doubtMs',
+        find: 'ageMs + uncertaintyMs',
         replace: 'ageMs',
       },
     ],
@@ -280,7 +280,7 @@ export const operationsMutations: readonly Mutation[] = [
   },
   {
     name: 'marks-by-one-clock',
-    fault: 'a leader with a wrong clock dates the revisions',
+    fault: 'a leader with a wrong clock stamps the revisions',
     edits: [
       {
         file: 'packages/replica/src/time/legacy/revision-notes.ts',

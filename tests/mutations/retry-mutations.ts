@@ -24,7 +24,7 @@ export const retryMutations: readonly Mutation[] = [
   },
   {
     name: 'call-stays-with-a-member-without-logins',
-    fault: 'a call fails at a learner with a wrong date, although the voters accept its token',
+    fault: 'a call fails at a learner with a wrong clock, although the voters accept its token',
     edits: [{ file: `${client}/calls/retries.ts`, find: 'route.health.loginRefusal', replace: 'null' }],
     detectors: [tests(`${client}/sessions/login.test.ts`)],
   },
@@ -36,7 +36,7 @@ export const retryMutations: readonly Mutation[] = [
   },
   {
     name: 'token-gets-one-try-behind-a-proxy',
-    fault: 'a proxy gives each login to one member, and each retry to another that has a wrong date',
+    fault: 'a proxy gives each login to one member, and each retry to another that has a wrong clock',
     edits: [{ file: `${client}/calls/authenticator.ts`, find: 'isKept || ', replace: '' }],
     detectors: [tests(`${client}/calls/proxied-login.test.ts`)],
   },

@@ -82,9 +82,9 @@ export const shipperMutations: readonly Mutation[] = [
     '!(await this.#opens(end, attempt))',
     'false',
   ]),
-  mutation('backup-keeps-wrong-date', 'one date in the future stays on all later marks', [
+  mutation('backup-keeps-wrong-date', 'one timestamp in the future stays on all later marks', [
     'write-times',
-    'dateAfter(point.wallMs, ',
+    'timestampAfter(point.wallMs, ',
     'Math.max(point.wallMs, ',
   ]),
   mutation('backup-waits-for-ever', 'an upload that hangs is never retried', [
@@ -109,8 +109,12 @@ export const shipperMutations: readonly Mutation[] = [
   ]),
   mutation(
     'backup-believes-a-jump',
-    'a member that has seen its date jump marks no doubt',
-    ['../time/legacy/backup-date', 'if (hasJumped && atMs - this.#doubtedSinceMs < probationMs) return;', ''],
+    'a member that has seen its clock jump records no uncertainty',
+    [
+      '../time/legacy/backup-clock',
+      'if (hasJumped && atMs - this.#uncertainSinceMs < probationMs) return;',
+      '',
+    ],
     tests(`${folder}/restore-by-time.long.test.ts`),
   ),
   mutation(

@@ -14,19 +14,19 @@ import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { requestTimeoutMs, TestCluster } from './harness/test-cluster.ts';
 
 const ttlSeconds = 3_600;
-/** TTLs are whole seconds, and a way may round them twice. Members also know each other's dates only so well. */
+/** TTLs are whole seconds, and a way may round them twice. Members also know each other's wall-clock times only so well. */
 const toleranceMs = 3_000;
 /** The keys are so old before they move that a renewal is beyond the tolerance. */
 const ageSeconds = 7;
 const patience = '--timeout=5m';
 const noEtcd = missingCommand('etcd', 'etcd-server') || missingCommand('etcdctl', 'etcd-client');
 
-/** The dates between which a key ends. */
+/** The wall-clock times between which a key ends. */
 type End = { readonly fromMs: number; readonly untilMs: number };
 
 /**
- * Where a key has arrived. `pausedMs` is the time of a move that carries seconds and no date. A migration does so all the way,
- * because etcd has no dates, and an import from its last reading of the date until its write.
+ * Where a key has arrived. `pausedMs` is the time of a move that carries seconds and no wall-clock time. A migration does so all the way,
+ * because etcd has no wall-clock times, and an import from its last reading of the wall-clock time until its write.
  */
 type Arrival = { readonly client: QuorateClient; readonly pausedMs?: number };
 

@@ -2,9 +2,9 @@
 export { AuthTable, type StoreAuth } from './auth/auth-table.ts';
 export { KeyTable, noRow } from './index/key-table.ts';
 export { LeaseTable, leaseTtlMaxSeconds } from './leases/lease-table.ts';
-export { datedLeasesVersion } from './commands/dated-commands.ts';
+export { wallClockLeasesVersion } from './commands/wall-time-commands.ts';
 export { type EmptiedLease, emptiedLeasesVersion } from './leases/emptied-leases.ts';
-export { needsDate } from './commands/lease-dates.ts';
+export { needsWallTime } from './commands/lease-wall-times.ts';
 export { encodeHeader } from './mvcc/record.ts';
 export { endChunk, metadataChunks, recordChunks, startChunk } from './snapshot/snapshot-encoder.ts';
 export { encodeState, firstFormatVersion } from './store-state.ts';
@@ -33,7 +33,7 @@ export type { EventsNotice, NoticeQueue, QueuedNotice } from './watch/notice-que
 export { type EventsFormat, SharedEvents } from './watch/shared-events.ts';
 export { queueOf } from './watch/watch-stream.ts';
 export { emptiedLeaseFinders, emptiedLeaseOf } from './leases/emptied-lease-of.ts';
-export { givesTtl } from './commands/dated-commands.ts';
+export { givesTtl } from './commands/wall-time-commands.ts';
 export { hasStaleReport, lineageOf, logClockOf, standingStaleReports } from './cluster/cluster-tables-of.ts';
 export { extendLineage } from './cluster/term-table.ts';
 export { termStartIn } from './commands/command.ts';

@@ -19,7 +19,7 @@ export type CommandEffects = {
   read?(range: RangeRequest): void;
   write?(write: KeyWrite): void;
   delete?(range: DeleteRangeRequest): void;
-  /** `isForKeys` if the lease only carries the TTL of keys, so that it needs a date. */
+  /** `isForKeys` if the lease only carries the TTL of keys, so that it needs a wall-clock time. */
   grantLease?(id: bigint, isForKeys: boolean): void;
   /** The lease ends, and its keys are deleted. */
   endLease?(id: bigint): void;
@@ -31,16 +31,16 @@ export type CommandEffects = {
 export type CommandNeeds = {
   /** It sees keys or makes a member ready, so it waits until the keys that expired during a stop are deleted. */
   readonly expiry: boolean;
-  /** It may carry a date, or must not overtake a write that does, so it waits for the first comparison of the clocks. */
-  readonly date: boolean;
+  /** It may carry a wall-clock time, or must not overtake a write that does, so it waits for the first comparison of the clocks. */
+  readonly wallTime: boolean;
   /** Users would miss it even if it makes no revision, so it causes an upload to the backup. Others go along with the next. */
   readonly upload: boolean;
 };
 
 type Row<Body> = { readonly needs: CommandNeeds; effects(body: Body, to: CommandEffects): void };
 
-const nothing: CommandNeeds = { expiry: false, date: false, upload: false };
-const keyAccess: CommandNeeds = { expiry: true, date: true, upload: false };
+const nothing: CommandNeeds = { expiry: false, wallTime: false, upload: false };
+const keyAccess: CommandNeeds = { expiry: true, wallTime: true, upload: false };
 const upload: CommandNeeds = { ...nothing, upload: true };
 const noEffects = (): void => undefined;
 /** For a command that touches no key and no lease. */
@@ -71,7 +71,7 @@ const commandTable: { readonly [Each in Kind]: Row<Extract<CommandBody, { $case:
     },
   },
   leaseGrant: {
-    needs: { ...upload, date: true },
+    needs: { ...upload, wallTime: true },
     effects: ({ leaseGrant }, to) => to.grantLease?.(leaseGrant.ID, leaseGrant.forKeys === true),
   },
   leaseRevoke: { needs: upload, effects: ({ leaseRevoke }, to) => to.endLease?.(leaseRevoke.id) },

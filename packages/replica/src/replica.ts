@@ -21,7 +21,7 @@ import { LargestPrefixes } from './integrity/largest-prefixes.ts';
 import { QuotaCompaction } from './integrity/quota-compaction.ts';
 import { StaleAlarm, staleAlarms } from './integrity/stale-alarm.ts';
 import { StateRepair } from './integrity/state-repair.ts';
-import { DateGate } from './leases/date-gate.ts';
+import { WallTimeGate } from './leases/wall-time-gate.ts';
 import { ExpiryGate } from './leases/expiry-gate.ts';
 import { LeaseService } from './leases/lease-service.ts';
 import { Leadership } from './membership/leadership.ts';
@@ -45,8 +45,8 @@ import { Shipper } from './shipper/shipper.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
 import { RevisionNotes } from './time/legacy/revision-notes.ts';
 import { Timestamps } from './time/timestamps.ts';
-import { ClusterDate } from './time/cluster-date.ts';
-import { ExpiryDate } from './time/date-policies.ts';
+import { ClusterClock } from './time/cluster-clock.ts';
+import { ExpiryClock } from './time/clock-policies.ts';
 import { LogTimes, logTimes } from './timing/log-times.ts';
 import { TransactionTurns, transactionTurns } from './turns/transaction-turns.ts';
 import { ClusterVersion } from './version/cluster-version.ts';
@@ -140,20 +140,20 @@ export class Replica {
     const staleAlarm = new StaleAlarm(driver);
     staleAlarms.set(this, staleAlarm);
     driver.add(staleAlarm);
-    const date = new ClusterDate(driver);
-    const timestamps = new Timestamps(driver, date);
+    const wallClock = new ClusterClock(driver);
+    const timestamps = new Timestamps(driver, wallClock);
     driver.timestamper = timestamps;
     driver.add(timestamps);
     this.#shipper =
       options.backup === undefined
         ? null
-        : new Shipper(driver, date, options.backup, { alarm: staleAlarm, history, timestamps });
+        : new Shipper(driver, wallClock, options.backup, { alarm: staleAlarm, history, timestamps });
     const snapshots = new Snapshots(driver, this.#shipper);
     this.#snapshots = snapshots;
     this.#membership = new Membership(driver);
     this.#leadership = new Leadership(driver, this.#membership);
-    const expiryDate = new ExpiryDate(driver, date);
-    this.leases = new LeaseService(driver, expiryDate);
+    const expiryClock = new ExpiryClock(driver, wallClock);
+    this.leases = new LeaseService(driver, expiryClock);
     this.sessions = new SessionService(driver);
     this.fastWrites = new FastWrites(driver, durabilityLog);
     this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0, staleAlarm);
@@ -166,21 +166,21 @@ export class Replica {
     driver.add(this.#leadership);
     this.largestPrefixes = addIntegrity(driver, new StateRepair(driver, snapshots, this.#leadership));
     driver.add(this.#membership);
-    driver.add(date);
-    driver.add(expiryDate);
+    driver.add(wallClock);
+    driver.add(expiryClock);
     driver.add(this.leases);
-    driver.add(new ExpiryGate(driver, expiryDate));
-    driver.add(new DateGate(driver, expiryDate));
+    driver.add(new ExpiryGate(driver, expiryClock));
+    driver.add(new WallTimeGate(driver, expiryClock));
     driver.add(this.sessions);
     driver.add(this.fastWrites);
     driver.add(new ForwardedWrites(driver));
     driver.add(this.#reports);
-    this.#notes = new RevisionNotes(driver, date, timestamps);
+    this.#notes = new RevisionNotes(driver, wallClock, timestamps);
     driver.add(this.#notes);
     const revisionTimes = new RevisionTimes(driver, timestamps, this.#notes);
     this.revisionTimes = revisionTimes;
     if (options.retention !== undefined)
-      driver.add(new HistoryRetention(driver, date, revisionTimes, options.retention));
+      driver.add(new HistoryRetention(driver, wallClock, revisionTimes, options.retention));
     driver.add(this.clusterVersion);
     driver.add(new PredecessorGate(driver));
     const turns = new TransactionTurns(driver.clock);
@@ -283,7 +283,7 @@ export class Replica {
 
   /** Whether an alarm CORRUPT concerns this member, or the alarm STALE is raised. It then serves no data. */
   get isIsolated(): boolean {
-    return this.#driver.corruptionGate.isDoubted;
+    return this.#driver.corruptionGate.isUncertain;
   }
 
   /** The space that the state machine may use, in bytes. */

@@ -41,7 +41,7 @@ export class CalendarCluster implements AsyncDisposable {
     this.#aheadMs = aheadMs;
   }
 
-  /** Prepares a cluster whose date is `aheadMs` after the real one. */
+  /** Prepares a cluster whose clock is `aheadMs` after the real one. */
   static async prepare(
     { members, engine, command }: CalendarClusterPlan,
     aheadMs: number,

@@ -1,4 +1,4 @@
-// Loaded into a member with `--import`, to move its date, its monotonic clock and its timers together. It is JavaScript,
+// Loaded into a member with `--import`, to move its wall clock, its monotonic clock and its timers together. It is JavaScript,
 // because stripping types would add to the memory and the start that are measured.
 import { syncBuiltinESMExports } from 'node:module';
 import { createServer } from 'node:net';

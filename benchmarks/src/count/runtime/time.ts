@@ -5,7 +5,7 @@ import type { Agenda } from './agenda.ts';
 
 type Callback = (...values: unknown[]) => void;
 
-const startDateMs = Date.UTC(2030, 0, 1);
+const startWallMs = Date.UTC(2030, 0, 1);
 /** A real process never reads 0 from its monotonic clock. */
 const startUptimeMs = 1000;
 
@@ -32,7 +32,7 @@ export function replaceTime(agenda: Agenda): void {
   });
   performance.now = () => startUptimeMs + agenda.nowMs;
   os.uptime = () => performance.now() / 1000;
-  Date.now = () => startDateMs + Math.floor(agenda.nowMs);
+  Date.now = () => startWallMs + Math.floor(agenda.nowMs);
 }
 
 /** Stands in for `Timeout` and `Immediate` of Node.js. */

@@ -68,7 +68,7 @@ export class ProposalOrder {
     else this.#member.clock.defer(() => sendWave(queue));
   }
 
-  /** Returns false if the replica lets the write wait outside its queue, such as for space or for the date. */
+  /** Returns false if the replica lets the write wait outside its queue, such as for space or for the wall-clock time. */
   #propose(body: CommandBody, call: Call, resolve: (answer: Promise<CommandResponse>) => void): boolean {
     let isQueued = false;
     const onQueued = (): void => {

@@ -13,7 +13,7 @@ export type ExportOptions = {
   readonly disableAuth?: boolean;
   /** The page size of the database. Default 4,096. */
   readonly pageBytes?: number;
-  /** The present date in milliseconds since 1970, from which the TTLs of keys count. Default: that of their last checkpoints. */
+  /** The present time in milliseconds since 1970, from which the TTLs of keys count. Default: that of their last checkpoints. */
   readonly dateMs?: number;
 };
 

@@ -7,17 +7,17 @@ export type ChainId = {
   readonly chain: string;
 };
 
-/** Dates that are out of order by no more than this are not taken for a wrong clock. */
+/** Timestamps that are out of order by no more than this are not taken for a wrong clock. */
 export const clockToleranceMs = 1_500;
 
 /** By `wallMs`, the entries through `index` were applied, and the store had `revision`. */
-export type Mark = { readonly index: number; readonly revision: number; readonly wallMs: number };
+export type LogTimeMark = { readonly index: number; readonly revision: number; readonly wallMs: number };
 
 /**
  * The end of an object. `link` is a checksum of all entries of the chain through `index`: see `linkAfter`. The first snapshot
  * of a chain may have any.
  */
-export type ChainPoint = Mark & { readonly link: number };
+export type ChainPoint = LogTimeMark & { readonly link: number };
 
 /** A snapshot file of the state after the entry `index`. */
 export type SnapshotObject = ChainId &

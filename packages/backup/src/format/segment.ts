@@ -4,19 +4,25 @@ import { assert, type Entry } from '@quorate/raft';
 import { crc32 } from '@quorate/storage/internal';
 import { BackupError, damagedObject } from './backup-error.ts';
 import type { Bucket } from './bucket.ts';
-import { type ChainId, type Mark, objectName, type SegmentObject, type TimeRange } from './object-name.ts';
+import {
+  type ChainId,
+  type LogTimeMark,
+  objectName,
+  type SegmentObject,
+  type TimeRange,
+} from './object-name.ts';
 import type { Sealer } from './sealer.ts';
 
 /**
  * No entry since the mark before took effect before `earliestMs`, which is 0 if the uploader does not know. Segments from before
  * cluster version 4 lack it.
  */
-export type SegmentMark = Mark & { readonly earliestMs?: number };
+export type SegmentTimeMark = LogTimeMark & { readonly earliestMs?: number };
 
 /** Consecutive entries, at least one. The marks ascend, and the last one is that of the last entry. */
 export type Segment = {
   readonly entries: readonly StoreEntry[];
-  readonly marks: readonly SegmentMark[];
+  readonly marks: readonly SegmentTimeMark[];
   /** For its name: see `SegmentObject`. */
   readonly range?: TimeRange;
 };
@@ -55,16 +61,20 @@ export function linkAfter(previousLink: number, entries: readonly StoreEntry[]):
   return link;
 }
 
-/** Dates the marks from the entry `sinceIndex` on by the timestamps in the log. `previous` is the mark before the segment. */
-export function withLoggedTimes({ entries, marks }: Segment, previous: Mark, sinceIndex: number): Segment {
+/** Stamps the marks from the entry `sinceIndex` on by the timestamps in the log. `previous` is the mark before the segment. */
+export function withLoggedTimes(
+  { entries, marks }: Segment,
+  previous: LogTimeMark,
+  sinceIndex: number,
+): Segment {
   let { wallMs } = previous;
   const range = { lowMs: wallMs, highMs: wallMs };
   let isInOrder = true;
-  const dated: SegmentMark[] = [];
+  const stamped: SegmentTimeMark[] = [];
   for (const [at, mark] of marks.entries()) {
     const fromIndex = (marks[at - 1] ?? previous).index;
     if (mark.index < sinceIndex) {
-      dated.push(mark);
+      stamped.push(mark);
       continue;
     }
     let earliestMs = fromIndex + 1 < sinceIndex ? (mark.earliestMs ?? 0) : Infinity;
@@ -77,9 +87,9 @@ export function withLoggedTimes({ entries, marks }: Segment, previous: Mark, sin
       range.lowMs = Math.min(range.lowMs, wallMs);
       range.highMs = Math.max(range.highMs, wallMs, wallMs - stepMs);
     }
-    dated.push({ ...mark, wallMs, earliestMs });
+    stamped.push({ ...mark, wallMs, earliestMs });
   }
-  return { entries, marks: dated, ...(!isInOrder && { range }) };
+  return { entries, marks: stamped, ...(!isInOrder && { range }) };
 }
 
 /** Encodes entries of `toBackupEntry` (FORMAT.md, "Segment"). Seal `bytes`, and store them as `objectName(object)`. */
@@ -132,7 +142,7 @@ function writeEntryPrefix(view: DataView, at: number, { term, data }: StoreEntry
   view.setUint32(at + 8, data?.length ?? 0, true);
 }
 
-function areAscending(marks: readonly Mark[], firstIndex: number): boolean {
+function areAscending(marks: readonly LogTimeMark[], firstIndex: number): boolean {
   return marks.every(({ index }, at) => index > (marks[at - 1]?.index ?? firstIndex - 1));
 }
 
@@ -149,7 +159,7 @@ export function decodeSegment(object: SegmentObject, bytes: Uint8Array): Segment
   if (crc32(bytes.subarray(entriesAt), object.previousLink) !== object.link) {
     throw damaged('its entries do not match the checksum in its name');
   }
-  const marks: SegmentMark[] = [];
+  const marks: SegmentTimeMark[] = [];
   for (let at = headerBytes; at < entriesAt; at += markBytes) {
     const mark = { index: numberAt(at), revision: numberAt(at + 8), wallMs: numberAt(at + 16) };
     marks.push(hasEarliest ? { ...mark, earliestMs: numberAt(at + 24) } : mark);

@@ -17,7 +17,7 @@ import type { ScratchSource } from './store-aside.ts';
 export type BackupSource = ScratchSource & {
   readonly bucket: Bucket;
   readonly sealer: Sealer;
-  /** The date after the listing. With it, a restore by time notices marks from a clock that was ahead. */
+  /** The wall-clock time after the listing. With it, a restore by time notices marks from a clock that was ahead. */
   readonly nowMs?: number | undefined;
 };
 

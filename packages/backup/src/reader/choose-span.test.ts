@@ -23,12 +23,12 @@ async function newestBeside(firstIndex: number, index: number): Promise<number> 
   return chooseSpan(chains, { kind: 'newest' }).span.end.revision;
 }
 
-test('a segment of another chain with a later date is a gap only after the first snapshot', async () => {
+test('a segment of another chain with a later timestamp is a gap only after the first snapshot', async () => {
   assert.equal(await newestBeside(3, 5), 12);
   await assert.rejects(newestBeside(8, 9), /goes on to revision 9 .* but has a gap/);
 });
 
-test('a chain without a snapshot is no gap if the backup has passed it, though its dates went back since', async () => {
+test('a chain without a snapshot is no gap if the backup has passed it, though its timestamps went back since', async () => {
   const newest = async (index: number, wallMs: number, historyIds: readonly bigint[] = []) => {
     const segment = { ...old, kind: 'segment', previousLink: 0 };
     const abandoned = {

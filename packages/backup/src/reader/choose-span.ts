@@ -2,7 +2,7 @@ import { type Advice, advice, flag, flags } from '@quorate/protocol/internal';
 import { BackupError } from '../format/backup-error.ts';
 import type { Catalog, Chain, Span } from '../format/catalog.ts';
 import { haveOtherHistories } from '../format/history-record.ts';
-import { chainStartMs, clockToleranceMs, type Mark, replaces } from '../format/object-name.ts';
+import { chainStartMs, clockToleranceMs, type LogTimeMark, replaces } from '../format/object-name.ts';
 
 /** What to restore. `index` is that of a log entry, which tells states of one revision apart. */
 export type Target =
@@ -20,7 +20,7 @@ export type ChainSpan = { readonly chain: Chain; readonly span: Span };
 const clockSkewMs = 60_000;
 
 /** Positive if the mark is after the target, and 0 if it is the target. */
-export function compareMark(mark: Mark, target: Target): number {
+export function compareMark(mark: LogTimeMark, target: Target): number {
   switch (target.kind) {
     case 'newest':
       return -1;
@@ -33,17 +33,17 @@ export function compareMark(mark: Mark, target: Target): number {
   }
 }
 
-export function describeMark({ revision, wallMs }: Mark): string {
+export function describeMark({ revision, wallMs }: LogTimeMark): string {
   return `revision ${revision} (${new Date(wallMs).toISOString()})`;
 }
 
 /** The options of `quorate backup restore` for the state at a mark. */
-export function optionsFor(chain: Chain, { index }: Pick<Mark, 'index'>): string {
+export function optionsFor(chain: Chain, { index }: Pick<LogTimeMark, 'index'>): string {
   return String(flags({ chain: chain.chain, index }));
 }
 
 /** Describes the state at a mark, and how to ask for it. */
-export function offer({ chain }: Chain, mark: Mark): Advice {
+export function offer({ chain }: Chain, mark: LogTimeMark): Advice {
   return advice`${describeMark(mark)}, with ${flags({ chain, index: mark.index })}`;
 }
 
@@ -145,7 +145,7 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
   if (isAfter) expectNothingLater(chains, newest);
   if (isAfter && (target.kind === 'newest' || target.kind === 'time')) {
     // A cluster that was bootstrapped again or copied has the same cluster id, and its chain is the newest. Without history ids,
-    // or with equal ones, only revisions and dates show that. A history without a write has nothing to lose.
+    // or with equal ones, only revisions and timestamps show that. A history without a write has nothing to lose.
     const { start } = newest.chain.spans[0] ?? newest.span;
     const skewMs = target.kind === 'time' ? clockToleranceMs : clockSkewMs;
     const rivals = spans.filter(({ chain, span: { end } }) =>
@@ -230,7 +230,7 @@ function unrivalled(
     if (target.kind !== 'time' || rivals.every((chain) => shareEntries(chain, found.chain))) return found;
     throw new BackupError(
       'moment',
-      `the state at ${describeTarget(target)} is not known: the clocks that dated the chains disagree. ${restorable(chains)}`,
+      `the state at ${describeTarget(target)} is not known: the clocks that stamped the chains disagree. ${restorable(chains)}`,
     );
   }
   throw new BackupError(
@@ -242,8 +242,8 @@ function unrivalled(
 /** Throws a BackupError `missing` if there are entries after a span that no snapshot leads to. */
 export function expectNothingLater(chains: readonly Chain[], { chain, span }: ChainSpan): void {
   const { end } = span;
-  // The dates of a span may go back, so its end need not have the latest. Another history does not show what has passed.
-  const isPassed = (other: Chain, segment: Mark): boolean =>
+  // The timestamps of a span may go back, so its end need not have the latest. Another history does not show what has passed.
+  const isPassed = (other: Chain, segment: LogTimeMark): boolean =>
     (haveOtherHistories(other, chain) ? [] : [...span.snapshots, ...span.segments]).some(
       ({ index, revision, wallMs }) =>
         index >= segment.index && revision >= segment.revision && wallMs >= segment.wallMs,

@@ -2,7 +2,7 @@ import { termStartIn, timestampIn } from '@quorate/kv/internal';
 import { type Advice, advice, flags, joinAdvice } from '@quorate/protocol/internal';
 import { BackupError } from '../format/backup-error.ts';
 import type { Chain } from '../format/catalog.ts';
-import { chainStartMs, type Mark, type SegmentObject } from '../format/object-name.ts';
+import { chainStartMs, type LogTimeMark, type SegmentObject } from '../format/object-name.ts';
 import { type BackupSource, fetchSegment, type ReadSegment, segmentsBetween } from './chain-reader.ts';
 import { type ChainSpan, expectNothingLater, inGap, spansOfOneLog } from './choose-span.ts';
 
@@ -14,7 +14,7 @@ export type Crossing = {
   readonly index: number;
   readonly wallMs: number;
   /** The marks on both sides, between whose revisions the state is. */
-  readonly marks: readonly [Mark, Mark];
+  readonly marks: readonly [LogTimeMark, LogTimeMark];
 };
 
 /** The most states that a refusal lists. */
@@ -79,7 +79,7 @@ class CrossingSearch {
     const found = new Map<number, Crossing>();
     for (const place of this.#places) {
       const { start, segments, end } = place.span;
-      let previous: Mark = start;
+      let previous: LogTimeMark = start;
       for (const object of segmentsBetween(segments, start.index, end)) {
         const { lowMs, highMs } = object.range ?? { lowMs: previous.wallMs, highMs: object.wallMs };
         const segment = lowMs <= this.#wallMs && this.#wallMs < highMs ? await this.#fetch(object) : null;
@@ -99,7 +99,7 @@ class CrossingSearch {
     return [...found.values()].sort((a, b) => a.index - b.index).map((each) => this.#inChainOfItsTime(each));
   }
 
-  *#within(place: ChainSpan, previous: Mark, { entries, marks }: ReadSegment): Generator<Crossing> {
+  *#within(place: ChainSpan, previous: LogTimeMark, { entries, marks }: ReadSegment): Generator<Crossing> {
     let { wallMs } = previous;
     let followsCommand = false;
     for (const entry of entries) {

@@ -29,7 +29,7 @@ test('the log says which member has the newest snapshot', async () => {
 });
 
 test('a folder with two histories, or none, is refused', async () => {
-  await assert.rejects(choose({ [day(1)]: 9, [day(2)]: 2 }), /later date but a shorter log/);
+  await assert.rejects(choose({ [day(1)]: 9, [day(2)]: 2 }), /later timestamp but a shorter log/);
   await assert.rejects(choose({ [day(1)]: 9, [day(2, 'other')]: 2 }), /another cluster/);
   await assert.rejects(choose({}), { code: 'missing' });
 });

@@ -45,7 +45,7 @@ export async function chooseSnapshot(fileSystem: FileSystem, path: string): Prom
   const newest = whole.at(-1);
   for (const [name, error] of damaged) {
     if (newest === undefined) throw error;
-    if (whole.some((other) => isDatedAfter(other.name, name))) continue;
+    if (whole.some((other) => isStampedAfter(other.name, name))) continue;
     throw new BackupError('damaged', `${error.message}. To do without it, name ${join(path, newest.name)}`, {
       cause: error,
     });
@@ -56,12 +56,12 @@ export async function chooseSnapshot(fileSystem: FileSystem, path: string): Prom
     (one) =>
       one.clusterId !== newest.clusterId ||
       haveOtherHistories(one, newest) ||
-      isDatedAfter(one.name, newest.name),
+      isStampedAfter(one.name, newest.name),
   );
   if (rival === undefined) return join(path, newest.name);
   const difference = haveOtherHistories(rival, newest)
     ? 'is of another history'
-    : 'has a later date but a shorter log';
+    : 'has a later timestamp but a shorter log';
   const reason = rival.clusterId === newest.clusterId ? difference : 'is of another cluster';
   throw new BackupError(
     'ambiguous',
@@ -70,7 +70,7 @@ export async function chooseSnapshot(fileSystem: FileSystem, path: string): Prom
 }
 
 /** Whether the schedule of one member has named both files, and the first one later. */
-function isDatedAfter(first: string, second: string): boolean {
+function isStampedAfter(first: string, second: string): boolean {
   const [a, b] = [first, second].map((name) => /^(.*)-\d{8}T\d{6}Z\.snapshot$/.exec(name)?.[1]);
   return a !== undefined && a === b && first > second;
 }

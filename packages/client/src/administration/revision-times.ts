@@ -1,4 +1,4 @@
-/** The times of revisions, in milliseconds since 1970. `nowMs` is the date of the member that answered. */
+/** The times of revisions, in milliseconds since 1970. `nowMs` is the wall-clock time of the member that answered. */
 export type RevisionTimes = {
   readonly clusterId: bigint;
   readonly memberId: bigint;

@@ -45,7 +45,7 @@ export function refusalsMax({ connection }: Route): number {
 }
 
 /**
- * Whether a refused token is tried again, after so many earlier refusals. A member with a wrong date accepts only its own
+ * Whether a refused token is tried again, after so many earlier refusals. A member with a wrong clock accepts only its own
  * tokens, and a proxy may give every login to one member and every retry to another. So each new token gets twice the tries.
  */
 export function keepsToken({ connection }: Route, refusals: number): boolean {

@@ -62,7 +62,7 @@ export async function tryUntilDone<Response extends object>(
     // A member that accepts only its own tokens and issues none is of no use, but the others may be.
     const loginRefusal = logins > 1 && failure.advice === 'log-in' ? route.health.loginRefusal : null;
     if (failure.advice === 'log-in' && route !== refuser) {
-      // A call that moves between members with different dates needs a login at each, so only refusals in a row add up.
+      // A call that moves between members with different clocks needs a login at each, so only refusals in a row add up.
       logins = Math.min(logins, 1);
       refuser = route;
     }

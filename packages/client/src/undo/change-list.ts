@@ -11,7 +11,7 @@ export type Change = {
   readonly lease: bigint;
   /** A new time to live, in place of a lease. 0 for none. */
   readonly ttlSeconds: number;
-  /** If the lease is a TTL, when that ends by this machine's date. Otherwise 0. */
+  /** If the lease is a TTL, when that ends by this machine's clock. Otherwise 0. */
   readonly endsAtMs: number;
   /** The revision of the key's last change when the preview was made. 0 if it did not exist. */
   readonly seenRevision: number;

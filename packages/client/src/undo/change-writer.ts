@@ -2,7 +2,7 @@ import { compare } from '../keys/compare.ts';
 import { operation } from '../keys/operation.ts';
 import type { Transaction } from '../keys/transaction.ts';
 import type { Change, Changes } from './change-list.ts';
-import { type Cluster, dateOf, type Entry, hasCode } from './entries.ts';
+import { type Cluster, wallTimeOf, type Entry, hasCode } from './entries.ts';
 import type { Progress } from './journal.ts';
 import { UndoError } from './undo-error.ts';
 
@@ -263,7 +263,7 @@ export class ChangeWriter {
 
   /** A key whose TTL the cluster has forgotten gets what is left of it. The undo's own writes can make it compact a lease. */
   #withTimeLeft(change: Change): Change[] {
-    const ttlSeconds = Math.ceil((change.endsAtMs - dateOf(this.#cluster)) / 1000);
+    const ttlSeconds = Math.ceil((change.endsAtMs - wallTimeOf(this.#cluster)) / 1000);
     if (ttlSeconds > 0) return [{ ...change, lease: 0n, ttlSeconds }];
     this.expired += 1;
     return [];

@@ -16,8 +16,8 @@ export type Cluster = {
   readonly clock?: Pick<Clock, 'dateMs'>;
 };
 
-/** This machine's date, by which an undo counts down the TTLs of its keys. */
-export function dateOf({ clock = systemClock }: Cluster): number {
+/** This machine's wall-clock time, by which an undo counts down the TTLs of its keys. */
+export function wallTimeOf({ clock = systemClock }: Cluster): number {
   return clock.dateMs();
 }
 

@@ -1,4 +1,4 @@
-import { type Cluster, dateOf, type Entry, hasCode } from './entries.ts';
+import { type Cluster, wallTimeOf, type Entry, hasCode } from './entries.ts';
 import type { Past } from './past.ts';
 
 /** The only cluster version at which the lease of a TTL ends with its last key. */
@@ -48,7 +48,7 @@ export class PastLeases {
   async #fateOf(entry: Entry): Promise<LeaseFate> {
     const { lease } = entry;
     const { client, call } = this.#cluster;
-    const askedMs = dateOf(this.#cluster);
+    const askedMs = wallTimeOf(this.#cluster);
     const status = await client.leaseStatus(lease, call);
     if (status !== null) {
       return {
@@ -62,7 +62,7 @@ export class PastLeases {
     if (isInHistory && !(await (this.#mayHaveForgotten ??= this.#isForgetful()))) return { kind: 'ended' };
     const known = (await this.#past.leaseOf?.(lease)) ?? 'unknown';
     if (typeof known === 'string') return { kind: known };
-    return known.endsAtMs > dateOf(this.#cluster) ? { kind: 'forgotten', ...known } : { kind: 'ended' };
+    return known.endsAtMs > wallTimeOf(this.#cluster) ? { kind: 'forgotten', ...known } : { kind: 'ended' };
   }
 
   async #isForgetful(): Promise<boolean> {

@@ -12,7 +12,7 @@ export type PastMoment = {
 export type PastDescription = PastMoment & { readonly source: 'history' | 'backup' };
 
 /**
- * What a backup knows of a lease that the cluster does not have: the end of a TTL by this machine's date, or that it is no
+ * What a backup knows of a lease that the cluster does not have: the end of a TTL by this machine's clock, or that it is no
  * TTL with time left.
  */
 export type PastLease = { readonly endsAtMs: number } | 'ended' | 'unknown';

@@ -7,7 +7,7 @@ import {
   type TxnRequest,
 } from '@quorate/protocol';
 import { bcryptCostOf, bcryptVersion } from './bcrypt-format.ts';
-import { datedLeasesVersion } from './dated-commands.ts';
+import { wallClockLeasesVersion } from './wall-time-commands.ts';
 import { type OwnOperation, ownOperationsOf, ownOperationsVersion } from './own-operations.ts';
 import { thisMember } from './this-member.ts';
 
@@ -85,7 +85,7 @@ export function versionOfCommand(body: CommandBody, { session, author, dateMs }:
   if (namesPredecessors(body, session) || own.some(keepsValue)) return checkedOrderVersion;
   if (transactions.some(hasTurnOrCount)) return turnsVersion;
   const isForKeys = body.$case === 'leaseGrant' && body.leaseGrant.forKeys !== undefined;
-  if (dateMs !== undefined || isForKeys) return datedLeasesVersion;
+  if (dateMs !== undefined || isForKeys) return wallClockLeasesVersion;
   const hasSession = session !== undefined && session !== null;
   const hasUser = author !== undefined && author !== null && author !== thisMember;
   if (own.length > 0) return ownOperationsVersion;

@@ -63,7 +63,7 @@ export type PutOutcome = number | StoreError;
 
 /**
  * Encodes a command for the log. `session` has its client session and sequence number, if any. `author` is the user in
- * whose name it is executed, if users must log in, or `thisMember`. See `needsDate` for `dateMs`.
+ * whose name it is executed, if users must log in, or `thisMember`. See `needsWallTime` for `dateMs`.
  */
 export function encodeCommand(command: {
   readonly requestId: RequestId | undefined;

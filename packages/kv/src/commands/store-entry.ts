@@ -21,6 +21,6 @@ export type ApplyResult = {
   readonly endedLeases?: readonly bigint[];
   /** The emptied leases to which it has attached a key, if any. The leader must time them again. */
   readonly revivedLeases?: readonly bigint[];
-  /** Whether it took the last key of too many dated leases to end them. Their next lease checkpoints do that. */
+  /** Whether it took the last key of too many wall-clock leases to end them. Their next lease checkpoints do that. */
   readonly leavesEmptyLeases?: boolean;
 };

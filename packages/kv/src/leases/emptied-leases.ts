@@ -2,10 +2,10 @@ import { invalidMetadata, type MetadataChanges } from '../engine/changed-metadat
 import type { Fact } from '../engine/engine.ts';
 import { hashOf, SlotIndex, type Slots } from './slot-index.ts';
 
-/** The cluster version from which on a dated lease can be used after it has lost its last key. */
+/** The cluster version from which on a wall-clock lease can be used after it has lost its last key. */
 export const emptiedLeasesVersion = 5;
 
-/** What is kept of a dated lease without keys. Nothing removes it at its end, so compare `endDateMs` with the date. */
+/** What is kept of a wall-clock lease without keys. Nothing removes it at its end, so compare `endDateMs` with the wall-clock time. */
 export type EmptiedLease = { readonly ttlSeconds: number; readonly endDateMs: number };
 
 /** So many leases fit into a row that SQLite stores without an overflow page. */
@@ -16,7 +16,7 @@ const keptBlocks = 101;
 const entryPrefix = 'emptied/';
 const headerBytes = 8;
 const leaseBytes = 8 + 6 + 5;
-const endDateMaxMs = 2 ** 48 - 1;
+const endTimeMaxMs = 2 ** 48 - 1;
 
 /**
  * `content` has the revision of the last addition as a double. Each lease follows with its id (8 bytes), its end (6) and its
@@ -33,7 +33,7 @@ type Block = {
 };
 
 /**
- * The dated leases that have lost their last key, for as long as the history has that key. Every put with a TTL may add one,
+ * The wall-clock leases that have lost their last key, for as long as the history has that key. Every put with a TTL may add one,
  * so they have no object, no timer and no metadata entry of their own. Decision 0032 has the reasons.
  *
  * All members must forget alike, so a change of the constants needs a cluster version.
@@ -91,7 +91,7 @@ export class EmptiedLeases implements Slots {
     const offset = offsetOf(block.added);
     block.content.writeDoubleLE(revision, 0);
     block.content.writeBigInt64LE(id, offset);
-    block.content.writeUIntLE(Math.min(endDateMs, endDateMaxMs), offset + 8, 6);
+    block.content.writeUIntLE(Math.min(endDateMs, endTimeMaxMs), offset + 8, 6);
     block.content.writeUIntLE(ttlSeconds, offset + 14, 5);
     this.#countAdded(block);
     this.#changed.add(block.number);

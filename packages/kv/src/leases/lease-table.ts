@@ -18,13 +18,13 @@ export type Lease = {
   /** The remaining time at the last checkpoint, from which a new leader continues, in milliseconds. */
   readonly remainingMs: number;
   /**
-   * The date of its end in milliseconds since 1970, if it is *dated*: it only carries the time to live of keys, and leaves the
+   * The time of its end in milliseconds since 1970, if it is a *wall-clock lease*: it only carries the time to live of keys, and leaves the
    * table with the last of them.
    */
   readonly endDateMs?: number | undefined;
-  /** The latest `endDateMs` that it has had, if checkpoints have lowered it. Their date may have been the wrong one. */
+  /** The latest `endDateMs` that it has had, if checkpoints have lowered it. Their wall-clock time may have been the wrong one. */
   readonly formerEndDateMs?: number | undefined;
-  /** Whether a dated lease was granted before its keys. More may come, so at cluster version 4 it outlasts them a while. */
+  /** Whether a wall-clock lease was granted before its keys. More may come, so at cluster version 4 it outlasts them a while. */
   readonly isShared?: boolean;
   /** The keys that are deleted when the lease ends, in no order. */
   readonly keys: ReadonlySet<Key>;
@@ -57,8 +57,8 @@ export function recentKeysOf(lease: Lease, attachments: number | null): Iterable
 
 const entryPrefix = 'lease/';
 const contentBytes = 2 * 8;
-const datedContentBytes = 3 * 8 + 1;
-const redatedContentBytes = datedContentBytes + 8;
+const wallClockContentBytes = 3 * 8 + 1;
+const redatedContentBytes = wallClockContentBytes + 8;
 /** A shared lease waits at least so long for keys. */
 const sharedMinMs = 60_000;
 /** The most leases that end with one revision, in some 10 ms. It is a constant, because all members must end the same. */
@@ -74,7 +74,7 @@ type LeaseEnds = { readonly endedLeases: bigint[]; revivedLeases?: bigint[]; lea
  * The engine stores each lease as a metadata entry. It does not store the keys, because the record of each version
  * contains its lease.
  *
- * From cluster version 5 on, a dated lease that loses its last key moves to `emptied`, and a put brings it back.
+ * From cluster version 5 on, a wall-clock lease that loses its last key moves to `emptied`, and a put brings it back.
  */
 export class LeaseTable {
   readonly emptied = new EmptiedLeases();
@@ -85,7 +85,7 @@ export class LeaseTable {
   /** The leases that end with their last key, and have none. */
   readonly #withoutKeys = new Set<Lease>();
   #ends: LeaseEnds | null = null;
-  /** The date of the command that is being executed, if it has one. */
+  /** The wall-clock time of the command that is being executed, if it has one. */
   #dateMs: number | undefined;
   #keepsEmptied = false;
 
@@ -112,12 +112,12 @@ export class LeaseTable {
     return this.#leases.get(id);
   }
 
-  /** Whether the command may use a lease. An emptied one counts only if the command has a date before its end. */
+  /** Whether the command may use a lease. An emptied one counts only if the command has a wall-clock time before its end. */
   exists(id: bigint): boolean {
     return this.#leases.has(id) || (this.emptied.get(id)?.endDateMs ?? 0) > (this.#dateMs ?? Infinity);
   }
 
-  /** Whether it is an emptied lease whose end is not after the date of the command. */
+  /** Whether it is an emptied lease whose end is not after the wall-clock time of the command. */
   hasExpired(id: bigint): boolean {
     return (this.emptied.get(id)?.endDateMs ?? Infinity) <= (this.#dateMs ?? -Infinity);
   }
@@ -138,7 +138,7 @@ export class LeaseTable {
     }
   }
 
-  /** A lease for one `key` or for `shared` use by keys is dated if its command is. Throws `lease-exists`. */
+  /** A lease for one `key` or for `shared` use by keys is a wall-clock lease if its command has a wall-clock time. Throws `lease-exists`. */
   grant(id: bigint, ttlSeconds: number, purpose: 'holder' | 'key' | 'shared' = 'holder'): void {
     assert(id !== 0n, 'the id of a lease is chosen before it is granted');
     assert(Number.isSafeInteger(ttlSeconds) && ttlSeconds > 0, 'a lease lives for a while');
@@ -178,7 +178,7 @@ export class LeaseTable {
     (this.#ends ??= { endedLeases: [] }).endedLeases.push(id);
   }
 
-  /** Called before each command, with its date if it has one. */
+  /** Called before each command, with its wall-clock time if it has one. */
   beginCommand(dateMs: number | undefined, keepsEmptied = false): void {
     this.#keepsEmptied = keepsEmptied;
     this.#dateMs = dateMs;
@@ -204,7 +204,7 @@ export class LeaseTable {
     return ends;
   }
 
-  /** Stores the remaining time of a lease, and removes a dated one without keys. Does nothing if the lease has ended. */
+  /** Stores the remaining time of a lease, and removes a wall-clock lease without keys. Does nothing if the lease has ended. */
   checkpoint(id: bigint, remainingMs: number, revision = 0): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) {
@@ -269,7 +269,7 @@ export class LeaseTable {
   }
 
   #removeEmptied({ id, ttlSeconds, endDateMs }: Lease, revision: number): void {
-    assert(endDateMs !== undefined, 'only a dated lease leaves with its keys');
+    assert(endDateMs !== undefined, 'only a wall-clock lease leaves with its keys');
     this.remove(id);
     if (this.#keepsEmptied) this.emptied.add(id, { ttlSeconds, endDateMs }, revision);
   }
@@ -313,15 +313,15 @@ function entryName(id: bigint): string {
 }
 
 function encodeLease({ ttlSeconds, remainingMs, endDateMs, formerEndDateMs, isShared }: Lease): Uint8Array {
-  const datedBytes = formerEndDateMs === undefined ? datedContentBytes : redatedContentBytes;
-  const content = new Uint8Array(endDateMs === undefined ? contentBytes : datedBytes);
+  const wallClockBytes = formerEndDateMs === undefined ? wallClockContentBytes : redatedContentBytes;
+  const content = new Uint8Array(endDateMs === undefined ? contentBytes : wallClockBytes);
   const view = new DataView(content.buffer);
   view.setFloat64(0, ttlSeconds, true);
   view.setFloat64(8, remainingMs, true);
   if (endDateMs !== undefined) {
     view.setFloat64(16, endDateMs, true);
     view.setUint8(24, Number(isShared));
-    if (formerEndDateMs !== undefined) view.setFloat64(datedContentBytes, formerEndDateMs, true);
+    if (formerEndDateMs !== undefined) view.setFloat64(wallClockContentBytes, formerEndDateMs, true);
   }
   return content;
 }
@@ -329,19 +329,19 @@ function encodeLease({ ttlSeconds, remainingMs, endDateMs, formerEndDateMs, isSh
 function decodeLease(name: string, content: Uint8Array): MutableLease {
   const digits = name.slice(entryPrefix.length);
   const isRedated = content.length === redatedContentBytes;
-  const isDated = isRedated || content.length === datedContentBytes;
-  if ((!isDated && content.length !== contentBytes) || !/^[\da-f]{1,16}$/.test(digits)) {
+  const usesWallClock = isRedated || content.length === wallClockContentBytes;
+  if ((!usesWallClock && content.length !== contentBytes) || !/^[\da-f]{1,16}$/.test(digits)) {
     throw invalidMetadata(name);
   }
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
   const id = BigInt.asIntN(64, BigInt(`0x${digits}`));
   const ttlSeconds = view.getFloat64(0, true);
   const remainingMs = view.getFloat64(8, true);
-  const endDateMs = isDated ? view.getFloat64(16, true) : undefined;
+  const endDateMs = usesWallClock ? view.getFloat64(16, true) : undefined;
   if (!(ttlSeconds > 0 && (endDateMs ?? 0) >= 0 && remainingMs >= 0 && remainingMs <= ttlSeconds * 1000)) {
     throw invalidMetadata(name);
   }
   const lease = newLease(id, ttlSeconds, remainingMs, endDateMs, content[24] === 1);
-  if (isRedated) lease.formerEndDateMs = view.getFloat64(datedContentBytes, true);
+  if (isRedated) lease.formerEndDateMs = view.getFloat64(wallClockContentBytes, true);
   return lease;
 }

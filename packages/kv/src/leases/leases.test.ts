@@ -223,8 +223,8 @@ test('the digest depends on every property of a lease', () => {
   assert.equal(new Set(digests).size, digests.length);
 });
 
-describe('a dated lease', () => {
-  /** Applies a command with a date, and returns the leases that it has ended. */
+describe('a wall-clock lease', () => {
+  /** Applies a command with a wall-clock time, and returns the leases that it has ended. */
   function apply(store: Store, body: CommandBody): readonly bigint[] {
     const data = encodeCommand({ requestId: undefined, body, dateMs: 1_000 });
     const [result] = store.apply([{ index: store.appliedIndex + 1, term: 1, data }]);
@@ -259,7 +259,7 @@ describe('a dated lease', () => {
     );
   });
 
-  test('stores the end that it had before the date was set back', () => {
+  test('stores the end that it had before the clock was set back', () => {
     const table = new LeaseTable();
     table.beginCommand(900_000);
     table.grant(7n, 60, 'shared');

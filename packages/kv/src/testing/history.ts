@@ -287,7 +287,7 @@ export class HistoryRun {
     for (const { id, keys, endDateMs, isShared } of this.#store.leases()) {
       assert.deepEqual(
         endDateMs === undefined ? undefined : { endDateMs, isShared },
-        this.#model.dated.get(id),
+        this.#model.wallClockEnds.get(id),
       );
       assert.deepEqual([...keys].sort(), this.#model.keysOf(id));
     }

@@ -49,7 +49,7 @@ test('marks that are cut off are reported as damage', () => {
   assert.throws(() => new TimeTable().restore(facts), { code: 'damaged' });
 });
 
-test('marks are bounded, and their gaps stay small for their age, also after a wrong date', () => {
+test('marks are bounded, and their gaps stay small for their age, also after a wrong timestamp', () => {
   const timeline = new Timeline();
   const count = 100_000;
   for (let revision = 1; revision <= count; revision += 1) {

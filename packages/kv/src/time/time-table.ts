@@ -1,7 +1,7 @@
 import { BinaryReader, BinaryWriter, type TimeMark } from '@quorate/protocol';
 import { invalidMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
-import { type PlacedMark, Timeline } from './timeline.ts';
+import { type ElapsedTimeMark, Timeline } from './timeline.ts';
 
 const marksName = 'time-marks';
 const recentMarksName = 'recent-time-marks';
@@ -23,15 +23,15 @@ export class TimeTable {
   clock: LogClock | null = null;
   #timeline = new Timeline();
   /** With a `clock`: the current revision and its timestamp, which are not in the timeline yet. */
-  #latest: PlacedMark = origin;
+  #latest: ElapsedTimeMark = origin;
   /** Whether the newest marks are stored apart, which no release before the timestamps reads. */
   #isSplit = false;
   /** The last mark of `time-marks` as the engine has it, and their number. */
-  #stored: { readonly last: PlacedMark | undefined; readonly count: number } | null = null;
+  #stored: { readonly last: ElapsedTimeMark | undefined; readonly count: number } | null = null;
   #hasDefaultRetention = false;
   #isChanged = false;
 
-  /** When revisions were the latest, the oldest revision first. Dates may go back, because clocks may be wrong. */
+  /** When revisions were the latest, the oldest revision first. Timestamps may go back, because clocks may be wrong. */
   get marks(): readonly Readonly<TimeMark>[] {
     const { marks } = this.#timeline;
     if (this.clock === null) return marks;
@@ -123,9 +123,9 @@ export class TimeTable {
   }
 }
 
-const origin: PlacedMark = { revision: 0, dateMs: 0, elapsedMs: 0 };
+const origin: ElapsedTimeMark = { revision: 0, dateMs: 0, elapsedMs: 0 };
 
-function encodeMarks(marks: readonly PlacedMark[]): Uint8Array {
+function encodeMarks(marks: readonly ElapsedTimeMark[]): Uint8Array {
   const writer = new BinaryWriter().uint32(marks.length);
   let last = origin;
   for (const mark of marks) {
@@ -137,9 +137,9 @@ function encodeMarks(marks: readonly PlacedMark[]): Uint8Array {
   return writer.finish();
 }
 
-function decodeMarks({ name, content }: Fact): PlacedMark[] {
+function decodeMarks({ name, content }: Fact): ElapsedTimeMark[] {
   const reader = new BinaryReader(content);
-  const marks: PlacedMark[] = [];
+  const marks: ElapsedTimeMark[] = [];
   try {
     for (let left = reader.uint32(); left > 0; left -= 1) {
       const last = marks.at(-1) ?? origin;

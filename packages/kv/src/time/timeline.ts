@@ -3,25 +3,25 @@ import type { TimeMark } from '@quorate/protocol';
 /** With writes all the time, the gaps that so many marks leave are 1 to 2 % of their age. */
 export const marksMax = 2_048;
 const thinnedMax = (marksMax * 7) / 8;
-/** The most that one pause adds to the age of earlier marks. Otherwise a date that jumps by a year would thin them all. */
+/** The most that one pause adds to the age of earlier marks. Otherwise a clock that jumps by a year would thin them all. */
 const pauseMaxMs = 10 * 60_000;
 
-/** `elapsedMs` is the sum of the pauses between all marks up to this one. Unlike the date, it never goes back. */
-export type PlacedMark = Readonly<TimeMark> & { readonly elapsedMs: number };
+/** `elapsedMs` is the sum of the pauses between all marks up to this one. Unlike the timestamp, it never goes back. */
+export type ElapsedTimeMark = Readonly<TimeMark> & { readonly elapsedMs: number };
 
 /**
- * A bounded list of marks in the order of their revisions, which is thinned with age. It takes dates as they come, wrong ones
+ * A bounded list of marks in the order of their revisions, which is thinned with age. It takes timestamps as they come, wrong ones
  * too. All members must thin alike, so a change of the rule needs a cluster version.
  */
 export class Timeline {
-  #marks: PlacedMark[];
+  #marks: ElapsedTimeMark[];
 
-  constructor(marks: PlacedMark[] = []) {
+  constructor(marks: ElapsedTimeMark[] = []) {
     this.#marks = marks;
   }
 
   /** The oldest first. */
-  get marks(): readonly PlacedMark[] {
+  get marks(): readonly ElapsedTimeMark[] {
     return this.#marks;
   }
 
@@ -44,7 +44,7 @@ export class Timeline {
   #thin(share: number): void {
     const marks = this.#marks;
     const endMs = marks.at(-1)?.elapsedMs ?? 0;
-    const kept: PlacedMark[] = [];
+    const kept: ElapsedTimeMark[] = [];
     for (const [index, mark] of marks.entries()) {
       const before = kept.at(-1);
       const after = marks[index + 1];

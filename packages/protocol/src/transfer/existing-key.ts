@@ -1,4 +1,4 @@
-import type { DatedLease } from './expiry-reader.ts';
+import type { WallClockLease } from './expiry-reader.ts';
 import { type LineExpiry, secondsLeft } from './line-expiry.ts';
 
 /** A key that the cluster has, and the line of a file for it. */
@@ -29,26 +29,26 @@ export function leasesToCompare(keys: readonly ExistingKey[]): readonly bigint[]
     .map(({ lease }) => lease);
 }
 
-/** Compares value and expiry, for an import that begins at the cluster's date `startMs`. */
+/** Compares value and expiry, for an import that begins at the cluster's time `startMs`. */
 export function compareExisting(
   existing: ExistingKey,
-  leases: ReadonlyMap<bigint, DatedLease>,
+  leases: ReadonlyMap<bigint, WallClockLease>,
   startMs: number,
 ): Comparison {
   const { lease, hasSameValue, expiry } = existing;
   if (lease === 0n) return hasSameValue && expiry === null ? 'same' : 'different';
   // The files of release 0.3.0 have locks without an expiry or a mark.
   if (expiry === null) return isLockOrRun(existing) ? 'held' : 'different';
-  const dated = leases.get(lease);
-  if (dated === undefined) return 'different';
-  if (hasSameValue && hasSameEnd(expiry, dated, startMs)) return 'same';
-  return expiry.isLeased && !dated.isForKeys ? 'held' : 'different';
+  const leaseEnd = leases.get(lease);
+  if (leaseEnd === undefined) return 'different';
+  if (hasSameValue && hasSameEnd(expiry, leaseEnd, startMs)) return 'same';
+  return expiry.isLeased && !leaseEnd.isForKeys ? 'held' : 'different';
 }
 
-function hasSameEnd(expiry: LineExpiry, { endMs, grantedSeconds }: DatedLease, startMs: number): boolean {
+function hasSameEnd(expiry: LineExpiry, { endMs, grantedSeconds }: WallClockLease, startMs: number): boolean {
   const seconds = secondsLeft(expiry, startMs);
   if (Math.abs(startMs + seconds * 1000 - endMs) <= toleranceMs) return true;
-  // If seconds and not the date limit the key, each import computes a later end. A second one must not renew the key.
+  // If seconds and not the wall-clock time limit the key, each import computes a later end. A second one must not renew the key.
   const limit = Math.min(expiry.ttlSeconds ?? Infinity, importedTtlMaxSeconds);
   const isRelative = (expiry.endMs ?? Infinity) > startMs + limit * 1000 + toleranceMs;
   return isRelative && grantedSeconds <= limit && grantedSeconds >= limit * grantedShareMin;

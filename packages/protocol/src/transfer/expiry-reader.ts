@@ -9,12 +9,12 @@ export type LeaseEnd = {
   readonly isForKeys: boolean;
 };
 
-/** A lease with its end by the cluster's date. */
-export type DatedLease = LeaseEnd & { readonly endMs: number };
+/** A lease with its end by the cluster's time. */
+export type WallClockLease = LeaseEnd & { readonly endMs: number };
 
 /** A cluster that is asked for its leases. */
 export type LeaseSource = {
-  /** The cluster's present date, in milliseconds since 1970. */
+  /** The cluster's present time, in milliseconds since 1970. */
   dateMs(): Promise<number>;
   /** Leaves out the leases that have ended. */
   readLeases(ids: readonly bigint[]): Promise<ReadonlyMap<bigint, LeaseEnd>>;
@@ -32,7 +32,7 @@ export type ExpiringEntry<Entry> = { readonly entry: Entry; readonly expiry: Lin
 
 /** How often a key is read whose lease ends each time before the cluster is asked for it. */
 const readsMax = 8;
-/** The most leases that are asked for together, and so share one reading of the date. */
+/** The most leases that are asked for together, and so share one reading of the wall-clock time. */
 const askedMax = 250;
 
 /** Finds out when the keys of an export end, a page at a time, and counts what it leaves out. */
@@ -54,18 +54,18 @@ export class ExpiryReader<Entry> {
     const found: (ExpiringEntry<Entry> | null)[] = page.map(() => null);
     let open = page.map((entry, index) => ({ entry, index }));
     for (let reads = 1; open.length > 0; reads += 1) {
-      const leases = await readDatedLeases(
+      const leases = await readWallClockLeases(
         source,
         open.map(({ entry }) => source.leaseOf(entry)),
       );
       const ended: typeof open = [];
       for (const { entry, index } of open) {
         const lease = source.leaseOf(entry);
-        const dated = leases.get(lease);
+        const leaseEnd = leases.get(lease);
         if (lease === 0n) found[index] = { entry, expiry: null };
-        else if (dated === undefined) ended.push({ entry, index });
+        else if (leaseEnd === undefined) ended.push({ entry, index });
         else {
-          const { endMs, remainingSeconds: ttlSeconds, isForKeys } = dated;
+          const { endMs, remainingSeconds: ttlSeconds, isForKeys } = leaseEnd;
           if (!isForKeys) this.counts.leased += 1;
           found[index] = { entry, expiry: { endMs, ttlSeconds, isLeased: !isForKeys } };
         }
@@ -83,17 +83,17 @@ export class ExpiryReader<Entry> {
 }
 
 /** Leaves out 0, and the leases that have ended. */
-export async function readDatedLeases(
+export async function readWallClockLeases(
   source: LeaseSource,
   leases: readonly bigint[],
-): Promise<ReadonlyMap<bigint, DatedLease>> {
+): Promise<ReadonlyMap<bigint, WallClockLease>> {
   const ids = [...new Set(leases)].filter((id) => id !== 0n);
-  const dated = new Map<bigint, DatedLease>();
+  const ends = new Map<bigint, WallClockLease>();
   for (let start = 0; start < ids.length; start += askedMax) {
-    // The date is read first, so that a slow answer cannot prolong a key.
+    // The wall-clock time is read first, so that a slow answer cannot prolong a key.
     const dateMs = Math.floor(await source.dateMs());
     for (const [id, end] of await source.readLeases(ids.slice(start, start + askedMax)))
-      dated.set(id, { ...end, endMs: dateMs + end.remainingSeconds * 1000 });
+      ends.set(id, { ...end, endMs: dateMs + end.remainingSeconds * 1000 });
   }
-  return dated;
+  return ends;
 }

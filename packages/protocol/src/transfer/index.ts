@@ -1,13 +1,13 @@
 // `@quorate/protocol/internal/transfer`: what the command and the console share for exports and imports. It can change in any release.
 export { compareExisting, type ExistingKey, importedTtlMaxSeconds, leasesToCompare } from './existing-key.ts';
 export {
-  type DatedLease,
+  type WallClockLease,
   type ExpiringEntry,
   ExpiryReader,
   type ExpirySource,
   type LeaseEnd,
   type LeaseSource,
-  readDatedLeases,
+  readWallClockLeases,
 } from './expiry-reader.ts';
 export {
   expiryFieldNames,
@@ -16,4 +16,4 @@ export {
   secondsLeft,
   toExpiryFields,
 } from './line-expiry.ts';
-export { majorityDateMs } from './majority-date.ts';
+export { majorityTimeMs } from './majority-time.ts';

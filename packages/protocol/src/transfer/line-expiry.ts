@@ -3,7 +3,7 @@ import { timeFields } from '../dates/time-fields.ts';
 
 /** How the key of an exported line ends. The command and the console share it, so that their files have one format. */
 export type LineExpiry = {
-  /** The end in milliseconds since 1970, by the date of the exporting cluster. Null if the line has only `ttlSeconds`. */
+  /** The end in milliseconds since 1970, by the wall-clock time of the exporting cluster. Null if the line has only `ttlSeconds`. */
   readonly endMs: number | null;
   /** The most seconds that the key gets, whatever the clocks say. Null if the line has only a date. */
   readonly ttlSeconds: number | null;
@@ -49,7 +49,7 @@ export function parseExpiryFields(fields: Readonly<Record<string, unknown>>): Li
 }
 
 /**
- * The TTL for a key that is written `elapsedMs` after its import began at the date `startMs`. 0 if the key has expired.
+ * The TTL for a key that is written `elapsedMs` after its import began at the wall-clock time `startMs`. 0 if the key has expired.
  * It is rounded up, because the export has rounded down.
  */
 export function secondsLeft({ endMs, ttlSeconds }: LineExpiry, startMs: number, elapsedMs = 0): number {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { compareExisting } from './existing-key.ts';
 import { ExpiryReader, type ExpirySource } from './expiry-reader.ts';
 import { parseExpiryFields, secondsLeft, toExpiryFields } from './line-expiry.ts';
-import { majorityDateMs } from './majority-date.ts';
+import { majorityTimeMs } from './majority-time.ts';
 
 const noon = Date.UTC(2030, 0, 31, 12);
 const hourMs = 3_600_000;
@@ -37,11 +37,11 @@ test('time counts until a key is written, and a slow clock gives no more than th
   assert.equal(secondsLeft({ ...expiry, ttlSeconds: null }, noon - hourMs), 3_600);
 });
 
-test("a member's date counts unless most voters disagree", () => {
-  assert.equal(majorityDateMs(noon, []), noon);
-  assert.equal(majorityDateMs(noon, [noon - 1_500, noon - 300, noon + hourMs]), noon);
+test("a member's wall-clock time counts unless most voters disagree", () => {
+  assert.equal(majorityTimeMs(noon, []), noon);
+  assert.equal(majorityTimeMs(noon, [noon - 1_500, noon - 300, noon + hourMs]), noon);
   for (const wrongMs of [noon - hourMs, noon + hourMs])
-    assert.equal(majorityDateMs(wrongMs, [noon - 1_000, wrongMs, noon - 1_000]), noon);
+    assert.equal(majorityTimeMs(wrongMs, [noon - 1_000, wrongMs, noon - 1_000]), noon);
 });
 
 type Entry = { readonly key: string; readonly lease: bigint };

@@ -20,13 +20,13 @@ export class CorruptionGate {
   }
 
   /** Whether an alarm CORRUPT concerns this member, or the alarm STALE is raised. */
-  get isDoubted(): boolean {
+  get isUncertain(): boolean {
     return this.#store.alarms().some((each) => each.alarm === AlarmType.STALE || this.#accuses(each));
   }
 
   /** Throws a ReplicaError `corrupt` if this member must not serve. */
   check(): void {
-    if (!this.isDoubted) return;
+    if (!this.isUncertain) return;
     const cause = this.#isAccused ? 'the alarm CORRUPT concerns this member' : 'the alarm STALE is raised';
     throw new ReplicaError('corrupt', `${cause}: it serves no data until the alarm is cleared`);
   }

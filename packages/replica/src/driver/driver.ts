@@ -436,7 +436,7 @@ export class Driver {
       this.corruptionGate.check();
       this.applier.checkLag(this.core.commit);
     }
-    const request = this.#requests.encode(body, call, this.#features.with.dateOf[0]?.dateOf?.(body));
+    const request = this.#requests.encode(body, call, this.#features.with.wallTimeOf[0]?.wallTimeOf?.(body));
     this.admit(body, request.data.length);
     for (const feature of this.#features.with.orders) {
       const turn = feature.orders?.(body, call) ?? null;

@@ -12,7 +12,7 @@ export class FeatureSet {
   /** The features that have a hook, for the hooks that every request passes. To ask the others takes time, too. */
   readonly with: Record<FrequentHook, Feature[]> = {
     prepares: [],
-    dateOf: [],
+    wallTimeOf: [],
     admit: [],
     orders: [],
     holds: [],

@@ -20,7 +20,7 @@ export const noKeys: ReadKeys = () => [];
 
 /**
  * A part of a member that the driver does not know. It is created with the driver, added to it, and implements the
- * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `dateOf`, `admit`, `orders`, `holds`,
+ * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `wallTimeOf`, `admit`, `orders`, `holds`,
  * `queued`, `stop` and `close` are called within a turn.
  */
 export interface Feature {
@@ -28,8 +28,8 @@ export interface Feature {
   readonly answers?: PeerAnswers;
   /** Something that must happen before this command is proposed, or null. Rejects if it must not be proposed. */
   prepares?(body: CommandBody, call: Call): Promise<void> | null;
-  /** The date with which this command is proposed, if it needs one. Only one feature has this hook. */
-  dateOf?(body: CommandBody): number | undefined;
+  /** The wall-clock time with which this command is proposed, if it needs one. Only one feature has this hook. */
+  wallTimeOf?(body: CommandBody): number | undefined;
   /** Throws if a client's command of this size must not be proposed now. */
   admit?(body: CommandBody, bytes: number): void;
   /** Like `prepares`, but after all checks, so that a write that is refused anyway does not wait. */

@@ -149,7 +149,7 @@ export class Health implements Feature {
     return {
       delayMs: Math.round(Math.max(persister.delay.recentMs(nowMs), this.#loop.recentMs)),
       priority: this.leaderPriority,
-      declines: nowMs < this.#restsUntilMs || corruptionGate.isDoubted,
+      declines: nowMs < this.#restsUntilMs || corruptionGate.isUncertain,
     };
   }
 

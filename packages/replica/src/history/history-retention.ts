@@ -5,9 +5,9 @@ import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import type { DefaultRetention, RetentionPolicy } from '../options/history-options.ts';
 import { ReplicaError } from '../replica-error.ts';
-import type { ClusterDate } from '../time/cluster-date.ts';
-import { HistoryDoubt, markOffsetMs } from '../time/date-policies.ts';
-import { revisionOfAge } from './read-marks.ts';
+import type { ClusterClock } from '../time/cluster-clock.ts';
+import { ClockUncertainty, markOffsetMs } from '../time/clock-policies.ts';
+import { revisionOfAge } from './read-time-marks.ts';
 import type { RevisionTimes } from './revision-times.ts';
 
 /** As in etcd: the longest time between two compactions by age, and that between two by number. */
@@ -26,13 +26,13 @@ export class HistoryRetention implements Feature {
   readonly #driver: Driver;
   readonly #times: RevisionTimes;
   readonly #policy: RetentionPolicy;
-  readonly #date: ClusterDate;
-  readonly #doubt = new HistoryDoubt();
+  readonly #wallClock: ClusterClock;
+  readonly #uncertainty = new ClockUncertainty();
   #nextLookMs = Number.NEGATIVE_INFINITY;
 
-  constructor(driver: Driver, date: ClusterDate, times: RevisionTimes, policy: RetentionPolicy) {
+  constructor(driver: Driver, wallClock: ClusterClock, times: RevisionTimes, policy: RetentionPolicy) {
     this.#driver = driver;
-    this.#date = date;
+    this.#wallClock = wallClock;
     this.#times = times;
     this.#policy = policy;
   }
@@ -42,7 +42,7 @@ export class HistoryRetention implements Feature {
   }
 
   ticked(nowMs: MonotonicMs): void {
-    this.#doubt.observe(this.#date.ownMs(), nowMs);
+    this.#uncertainty.observe(this.#wallClock.ownMs(), nowMs);
     if (nowMs >= this.#nextLookMs && this.#leads) void this.#look();
   }
 
@@ -91,16 +91,16 @@ export class HistoryRetention implements Feature {
     return byAge - compactedRevision >= (revision - compactedRevision) * worthwhileShare ? byAge : 0;
   }
 
-  /** 0 if the voters do not tell the date. */
+  /** 0 if the voters do not tell the wall-clock time. */
   async #revisionOfAge(ageMs: number): Promise<number> {
     const { store } = this.#driver;
     if (store.revision <= Math.max(store.compactedRevision, 1)) return 0;
-    const measurement = await this.#date.measure();
+    const measurement = await this.#wallClock.measure();
     if (measurement === null || this.#driver.isStopped) return 0;
-    const doubtMs = this.#doubt.doubtMs(measurement);
+    const uncertaintyMs = this.#uncertainty.uncertaintyMs(measurement);
     const offsetMs = markOffsetMs(measurement);
     const nowMs = measurement.atMs + offsetMs;
-    return revisionOfAge(this.#times.marks(offsetMs), store.compactedRevision, nowMs, ageMs + doubtMs);
+    return revisionOfAge(this.#times.marks(offsetMs), store.compactedRevision, nowMs, ageMs + uncertaintyMs);
   }
 
   /** Resolves with whether there was something to compact. */

@@ -14,7 +14,7 @@ async function found(options: ReplicaClusterOptions) {
   return cluster;
 }
 
-/** Returns the date of the writes. */
+/** Returns the wall-clock time of the writes. */
 async function write(cluster: ReplicaCluster, count = 1) {
   const leader = await cluster.awaitLeader();
   const puts = Array.from({ length: count }, () =>
@@ -33,7 +33,7 @@ async function restart(cluster: ReplicaCluster, meanwhile: () => unknown = () =>
   return leader;
 }
 
-const dateOf = (member: Replica, revision: number) =>
+const wallTimeOf = (member: Replica, revision: number) =>
   member.revisionTimes.spans().find((span) => span.revision === revision)?.fromMs;
 
 for (const max of [5, 6]) {
@@ -51,7 +51,7 @@ for (const max of [5, 6]) {
     // Without timestamps, the successor has learned of the first commit by a delayed notice.
     for (const member of [1, 2, 3].map((number) => cluster.member(number))) {
       assert.deepEqual(
-        [dateOf(member, 2), dateOf(member, 3)],
+        [wallTimeOf(member, 2), wallTimeOf(member, 3)],
         max === 5 ? [first + 5, second] : [first + 1, second + 1],
       );
     }
@@ -78,14 +78,14 @@ test('below cluster version 4 the times stay out of the log', async () => {
   await using cluster = await found({ members: 1, versionPolicy: () => ({ max: 3 }) });
   const dateMs = await write(cluster);
   await cluster.clock.advance(2_000);
-  assert.equal(dateOf(cluster.member(1), 2), dateMs);
+  assert.equal(wallTimeOf(cluster.member(1), 2), dateMs);
   const { times } = (await restart(cluster)).store;
   assert.deepEqual([times.marks, times.hasDefaultRetention], [[], false]);
 });
 
 test('a program that runs for milliseconds keeps a day, and at least so many versions', async () => {
   let aheadMs = 0;
-  await using cluster = await found({ members: 1, retention: byDefault, dateAheadMs: () => aheadMs });
+  await using cluster = await found({ members: 1, retention: byDefault, clockAheadMs: () => aheadMs });
   const compacted = [];
   for (const writes of [30, 30, 0, 0]) {
     await write(cluster, writes);
@@ -104,7 +104,7 @@ for (const [retention, expected] of [
     await using cluster = await found({
       members: 1,
       retention,
-      dateAheadMs: () => aheadMs,
+      clockAheadMs: () => aheadMs,
       versionPolicy: () => ({ max }),
     });
     await write(cluster, 30);
@@ -114,26 +114,26 @@ for (const [retention, expected] of [
 }
 
 for (const max of [5, 6]) {
-  test(`version ${max}: a date that jumps ahead and returns compacts nothing, and spoils no other time`, async () => {
+  test(`version ${max}: a clock that jumps ahead and returns compacts nothing, and spoils no other time`, async () => {
     let aheadMs = 0;
     const retention = { mode: 'periodic', retentionMs: 10_000 } as const;
     await using cluster = await found({
       versionPolicy: () => ({ max }),
       members: 1,
       retention,
-      dateAheadMs: () => aheadMs,
+      clockAheadMs: () => aheadMs,
     });
-    const dates = [];
+    const timestamps = [];
     for (aheadMs of [0, 365 * dayMs, 0]) {
       if (max === 6) await cluster.clock.advance(100);
-      dates.push((max === 6 ? 1 : 0) + (await write(cluster)));
+      timestamps.push((max === 6 ? 1 : 0) + (await write(cluster)));
       await cluster.clock.advance(2_500);
     }
     const member = cluster.member(1);
     assert.deepEqual(
-      [2, 3, 4].map((revision) => dateOf(member, revision)),
-      [dates[0], dates[2], dates[2]],
-      'of the write under the wrong date, only its end is known',
+      [2, 3, 4].map((revision) => wallTimeOf(member, revision)),
+      [timestamps[0], timestamps[2], timestamps[2]],
+      'of the write under the wrong clock, only its end is known',
     );
     assert.equal(member.store.compactedRevision, 0);
     await cluster.clock.until(() => member.store.compactedRevision === 4, 20_000);
@@ -146,13 +146,13 @@ for (const [days, max] of [
   [365, 6],
   [-365, 6],
 ]) {
-  test(`version ${max}: a leader that starts with a date ${days} days ahead is outvoted`, async () => {
+  test(`version ${max}: a leader that starts with a clock ${days} days ahead is outvoted`, async () => {
     let aheadMs = 0;
     await using cluster = await found({
       members: 3,
       versionPolicy: () => ({ max }),
       retention: byDefault,
-      dateAheadMs: (member) => (member === 1 ? aheadMs : 0),
+      clockAheadMs: (member) => (member === 1 ? aheadMs : 0),
       health: (member) => ({ leaderPriority: member === 1 ? 1 : 0 }),
     });
     await write(cluster, 30);
@@ -162,7 +162,7 @@ for (const [days, max] of [
     const dateMs = await write(cluster);
     await cluster.clock.advance(3_000);
     assert.deepEqual(
-      [dateOf(cluster.member(2), 32), cluster.member(2).store.compactedRevision],
+      [wallTimeOf(cluster.member(2), 32), cluster.member(2).store.compactedRevision],
       [dateMs + (max === 6 ? 1 : 0), 0],
     );
   });
@@ -178,5 +178,5 @@ test('the notes from before the raise stay beside the timestamps', async () => {
   await cluster.clock.finish(member.clusterVersion.raise(call));
   const after = await write(cluster);
   const restarted = await restart(cluster);
-  assert.deepEqual([dateOf(restarted, 2), dateOf(restarted, 3)], [before, after + 1]);
+  assert.deepEqual([wallTimeOf(restarted, 2), wallTimeOf(restarted, 3)], [before, after + 1]);
 });

@@ -3,7 +3,7 @@ import type { RevisionSpan, TimeMark } from '@quorate/protocol';
 import type { Driver } from '../driver/driver.ts';
 import type { RevisionNotes } from '../time/legacy/revision-notes.ts';
 import type { Timestamps } from '../time/timestamps.ts';
-import { spansOf } from './read-marks.ts';
+import { spansOf } from './read-time-marks.ts';
 
 /** Reads when revisions were the latest (DESIGN.md, "History and its times"). */
 export class RevisionTimes {
@@ -29,7 +29,7 @@ export class RevisionTimes {
     return spans.filter((_, index) => index >= 2 * excess || index % 2 === 0);
   }
 
-  /** Below cluster version 6, the newest marks are dated by adding `offsetMs` to the monotonic clock. */
+  /** Below cluster version 6, the newest marks are stamped by adding `offsetMs` to the monotonic clock. */
   marks(offsetMs: number): readonly Readonly<TimeMark>[] {
     return this.#timestamps.isOn ? this.#driver.store.times.marks : this.#notes.marks(offsetMs);
   }

@@ -1,19 +1,22 @@
 import type { Lease } from '@quorate/kv';
 import type { EmptiedLease } from '@quorate/kv/internal';
 import { ReplicaError } from '../replica-error.ts';
-import type { LeaseDate } from '../time/date-policies.ts';
+import type { LeaseWallClock } from '../time/clock-policies.ts';
 
 /**
  * The remaining time of a lease that has lost its last key, in milliseconds. Null if there is none, or if it has expired.
- * No leader times such a lease, so this goes by the date that a put with the lease would get.
+ * No leader times such a lease, so this goes by the wall-clock time that a put with the lease would get.
  *
  * Throws `not-leader`, after which the caller retries, until the clocks are compared.
  */
-export function remainingOfEmptied(lease: EmptiedLease | undefined, date: LeaseDate | null): number | null {
-  if (lease === undefined || date === null) return null;
-  date.refresh();
-  const now = date.now();
-  if (now === null) throw new ReplicaError('not-leader', 'this member does not know the date yet');
+export function remainingOfEmptied(
+  lease: EmptiedLease | undefined,
+  wallClock: LeaseWallClock | null,
+): number | null {
+  if (lease === undefined || wallClock === null) return null;
+  wallClock.refresh();
+  const now = wallClock.now();
+  if (now === null) throw new ReplicaError('not-leader', 'this member does not know the wall-clock time yet');
   const remainingMs = Math.min(lease.endDateMs - now.earliestMs, lease.ttlSeconds * 1000);
   return remainingMs > 0 ? remainingMs : null;
 }

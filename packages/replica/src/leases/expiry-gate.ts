@@ -6,8 +6,13 @@ import type { Driver } from '../driver/driver.ts';
 import type { Feature, ReadKeys } from '../driver/feature.ts';
 import { PendingReads } from '../driver/pending-reads.ts';
 import { ReplicaError } from '../replica-error.ts';
-import { type DateRange, dateToleranceMs, type ExpiryDate, isSplit } from '../time/date-policies.ts';
-import { endDateAt } from './end-date.ts';
+import {
+  type WallTimeRange,
+  wallTimeToleranceMs,
+  type ExpiryClock,
+  isSplit,
+} from '../time/clock-policies.ts';
+import { endTimeAt } from './end-time.ts';
 
 /** The most leases that one turn looks at. */
 const turnMaxLeases = 20_000;
@@ -44,16 +49,16 @@ type Walk = {
 /**
  * Holds this member's requests for keys after its start and after a lapse, until the keys that expired meanwhile are deleted.
  * A lapse is a time in which no key could be deleted, as far as this member knows: its process was blocked or suspended, it
- * applied a backlog, it did not hear a leader, or the voters disagreed about the date.
+ * applied a backlog, it did not hear a leader, or the voters disagreed about the wall-clock time.
  *
- * It also waits for the correction of dates that are too far ahead, or a program that runs for milliseconds would keep its
- * keys for as long as the date was set back.
+ * It also waits for the correction of wall-clock times that are too far ahead, or a program that runs for milliseconds would keep its
+ * keys for as long as the clock was set back.
  *
- * Renewals and ends of leases pass. The wait is limited, because the leader may judge the date differently.
+ * Renewals and ends of leases pass. The wait is limited, because the leader may judge the wall-clock time differently.
  */
 export class ExpiryGate implements Feature {
   readonly #driver: Driver;
-  readonly #date: ExpiryDate;
+  readonly #wallClock: ExpiryClock;
   readonly #waiting: PendingReads;
   #isOpen: boolean;
   #walk: Walk | null = null;
@@ -71,12 +76,12 @@ export class ExpiryGate implements Feature {
   #wasSplit = false;
   #checkedWallMs = 0;
 
-  constructor(driver: Driver, date: ExpiryDate) {
+  constructor(driver: Driver, wallClock: ExpiryClock) {
     this.#driver = driver;
-    this.#date = date;
+    this.#wallClock = wallClock;
     const maxCount = driver.options.limits.pendingReadsMax;
     this.#waiting = new PendingReads({ maxCount, retryMs: Infinity });
-    this.#currentMs = date.elapsedMs();
+    this.#currentMs = wallClock.elapsedMs();
     // A new member has no past.
     this.#isOpen = driver.core.term === 0 && driver.store.appliedIndex === 0;
   }
@@ -120,13 +125,13 @@ export class ExpiryGate implements Feature {
 
   ticked(nowMs: MonotonicMs): void {
     const { core, store, options, electionTimeoutMs } = this.#driver;
-    if (this.#date.isInUse || core.role !== 'leader') this.#checkForLapse();
+    if (this.#wallClock.isInUse || core.role !== 'leader') this.#checkForLapse();
     const wasSplit = this.#wasSplit;
-    this.#wasSplit = isSplit(this.#date.now());
+    this.#wasSplit = isSplit(this.#wallClock.now());
     if (wasSplit && !this.#wasSplit) this.#lapse();
     const hasLeader = this.#hasHeardLeader || core.role === 'leader';
-    if ((hasLeader && store.appliedIndex >= this.#awaitedIndex) || !this.#date.isInUse) {
-      this.#currentMs = this.#date.elapsedMs();
+    if ((hasLeader && store.appliedIndex >= this.#awaitedIndex) || !this.#wallClock.isInUse) {
+      this.#currentMs = this.#wallClock.elapsedMs();
       this.#awaitedIndex = core.commit;
       this.#hasHeardLeader = false;
     }
@@ -145,12 +150,12 @@ export class ExpiryGate implements Feature {
   }
 
   /**
-   * After a pause, a request may come before the first tick. Most requests read only the date, which is the one clock that shows
-   * both a block and a suspension. A leader that has met no dated lease has none, but a follower may not have applied it yet.
+   * After a pause, a request may come before the first tick. Most requests read only the wall-clock time, which is the one clock that shows
+   * both a block and a suspension. A leader that has met no wall-clock lease has none, but a follower may not have applied it yet.
    */
   #checkBeforeRequest(): void {
     const { core, clock } = this.#driver;
-    if (!this.#date.isInUse && core.role === 'leader') return;
+    if (!this.#wallClock.isInUse && core.role === 'leader') return;
     const wallMs = clock.wallMs();
     if (Math.abs(wallMs - this.#checkedWallMs) < checkEveryMs) return;
     this.#checkedWallMs = wallMs;
@@ -158,7 +163,7 @@ export class ExpiryGate implements Feature {
   }
 
   #checkForLapse(): void {
-    const nowMs = this.#date.elapsedMs();
+    const nowMs = this.#wallClock.elapsedMs();
     if (nowMs - this.#currentMs <= this.#toleratedMs) return;
     this.#currentMs = nowMs;
     this.#lapse();
@@ -208,10 +213,10 @@ export class ExpiryGate implements Feature {
   /** Returns whether the walk is over. */
   #advance(walk: Walk): boolean {
     const { store, logger } = this.#driver;
-    const date = this.#date.now();
+    const wallTime = this.#wallClock.now();
     for (let count = 0; count < turnMaxLeases; count++) {
       if (walk.current === undefined) return true;
-      if (this.#mustWait(store.lease(walk.current.id), walk, date)) {
+      if (this.#mustWait(store.lease(walk.current.id), walk, wallTime)) {
         if (this.#mayWait(walk)) return false;
         this.#walks = walksMax;
         logger.warn(
@@ -234,16 +239,16 @@ export class ExpiryGate implements Feature {
     return nowMs < Math.min(walk.fewest.sinceMs + walk.waitMs, walk.beganMs + waitsMax * walk.waitMs);
   }
 
-  #mustWait(lease: Lease | undefined, walk: Walk, date: DateRange | null): boolean {
+  #mustWait(lease: Lease | undefined, walk: Walk, wallTime: WallTimeRange | null): boolean {
     if (lease?.endDateMs === undefined) return false;
-    if (date === null) {
-      this.#date.refresh();
+    if (wallTime === null) {
+      this.#wallClock.refresh();
       return true;
     }
-    walk.dueMs ??= date.earliestMs;
+    walk.dueMs ??= wallTime.earliestMs;
     return (
-      endDateAt(lease, walk.dueMs) <= walk.dueMs ||
-      lease.endDateMs > date.latestMs + lease.remainingMs + dateToleranceMs
+      endTimeAt(lease, walk.dueMs) <= walk.dueMs ||
+      lease.endDateMs > wallTime.latestMs + lease.remainingMs + wallTimeToleranceMs
     );
   }
 }

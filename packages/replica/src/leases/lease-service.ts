@@ -1,5 +1,5 @@
 import { type CommandBody, type CommandResponse, type Lease, thisMember } from '@quorate/kv';
-import { datedLeasesVersion, emptiedLeaseOf, ownOperationsOf } from '@quorate/kv/internal';
+import { wallClockLeasesVersion, emptiedLeaseOf, ownOperationsOf } from '@quorate/kv/internal';
 import type { PutRequest, TxnRequest } from '@quorate/protocol';
 import { assert, type Input, type MemberId, type Output, type RaftCore, type Term } from '@quorate/raft';
 import type { Call } from '../call.ts';
@@ -10,7 +10,7 @@ import { Pauses } from '../pauses.ts';
 import { type LeaseQuestion, type LeaseTime, PeerCallError } from '../peers/peer-call.ts';
 import { idAfter } from '../random-id.ts';
 import { ReplicaError } from '../replica-error.ts';
-import type { LeaseDate } from '../time/date-policies.ts';
+import type { LeaseWallClock } from '../time/clock-policies.ts';
 import { asLease, remainingOfEmptied } from './emptied-lease.ts';
 import { LeaderWaits } from './leader-waits.ts';
 import { LeaseClock } from './lease-clock.ts';
@@ -72,17 +72,17 @@ export class LeaseService implements Feature {
   readonly #pauses: Pauses;
   readonly #waits = new LeaderWaits();
   readonly #ttlMinSeconds: number;
-  readonly #date: LeaseDate | null;
-  /** The term in which this member leads, while it waits for the date to time its leases. */
+  readonly #wallClock: LeaseWallClock | null;
+  /** The term in which this member leads, while it waits for the wall-clock time to time its leases. */
   #waitingTerm: Term | null = null;
   #lastId: bigint | null = null;
 
-  /** Without `date`, dated leases are timed like others. */
-  constructor(driver: LeaseDriver, date: LeaseDate | null = null) {
-    this.#date = date;
+  /** Without `wallClock`, wall-clock leases are timed like others. */
+  constructor(driver: LeaseDriver, wallClock: LeaseWallClock | null = null) {
+    this.#wallClock = wallClock;
     this.#driver = driver;
     this.#clock = new LeaseClock(driver.clock, driver);
-    this.#timekeeper = new LeaseTimekeeper(driver.store, date, this.#clock);
+    this.#timekeeper = new LeaseTimekeeper(driver.store, wallClock, this.#clock);
     this.#grants = new UnappliedGrants(driver.store);
     this.#expiry = new LeaseExpiry(driver, this.#timekeeper, this.#grants, this.#clock);
     this.#pauses = new Pauses(driver.clock);
@@ -100,11 +100,11 @@ export class LeaseService implements Feature {
     call: Call,
     forKeys = false,
   ): Promise<ResponseOf<'leaseGrant'>['leaseGrant']> {
-    const isDated = forKeys && this.#driver.store.versions.clusterVersion >= datedLeasesVersion;
+    const usesWallClock = forKeys && this.#driver.store.versions.clusterVersion >= wallClockLeasesVersion;
     const leaseGrant = {
       ID: this.#chosenId(id),
       TTL: this.#allowedTtl(ttlSeconds),
-      ...(isDated && { forKeys }),
+      ...(usesWallClock && { forKeys }),
     };
     return (await this.#execute({ $case: 'leaseGrant', leaseGrant }, call)).leaseGrant;
   }
@@ -239,7 +239,7 @@ export class LeaseService implements Feature {
   }
 
   turn(): void {
-    if (this.#waitingTerm !== null && this.#date?.now() !== null) this.#begin(this.#waitingTerm);
+    if (this.#waitingTerm !== null && this.#wallClock?.now() !== null) this.#begin(this.#waitingTerm);
   }
 
   stepped(_input: Input, { events, persist }: Output): void {
@@ -268,14 +268,14 @@ export class LeaseService implements Feature {
   }
 
   #begin(term: Term): void {
-    const isDated = ({ endDateMs }: Lease): boolean => endDateMs !== undefined;
-    const hasDated = Iterator.from(this.#driver.store.leases()).some(isDated);
-    if (hasDated) this.#date?.refresh();
-    this.#waitingTerm = hasDated && this.#date?.now() === null ? term : null;
+    const usesWallClock = ({ endDateMs }: Lease): boolean => endDateMs !== undefined;
+    const hasWallClockLease = Iterator.from(this.#driver.store.leases()).some(usesWallClock);
+    if (hasWallClockLease) this.#wallClock?.refresh();
+    this.#waitingTerm = hasWallClockLease && this.#wallClock?.now() === null ? term : null;
     if (this.#waitingTerm !== null) return;
     this.#timekeeper.begin(term, this.#clock.monotonicMs());
     // Requests may be waiting for the end of overdue leases.
-    if (hasDated) this.#expiry.tick(term);
+    if (hasWallClockLease) this.#expiry.tick(term);
   }
 
   /**
@@ -328,7 +328,7 @@ export class LeaseService implements Feature {
       const lease = this.#driver.store.lease(id);
       if (lease === undefined) {
         const emptied = emptiedLeaseOf(this.#driver.store, id);
-        if (emptied === undefined || remainingOfEmptied(emptied, this.#date) === null) return 0;
+        if (emptied === undefined || remainingOfEmptied(emptied, this.#wallClock) === null) return 0;
         await this.#logWholeTtl(id, emptied.ttlSeconds, term, call);
         isLogged = true;
       } else if (this.#timekeeper.hasExpired(lease, nowMs)) {
@@ -350,7 +350,7 @@ export class LeaseService implements Feature {
       return emptied === undefined ? 0 : isLogged ? emptied.ttlSeconds : null;
     }
     if (this.#timekeeper.hasExpired(lease, nowMs) || !this.#timekeeper.hasWholeTtl(lease)) return null;
-    // The next leader goes by the date in the log.
+    // The next leader goes by the wall-clock time in the log.
     if (lease.endDateMs !== undefined && !isLogged) return null;
     this.#timekeeper.renew(lease, nowMs);
     return lease.ttlSeconds;
@@ -385,7 +385,7 @@ export class LeaseService implements Feature {
     }
     const lease = this.#driver.store.lease(id);
     return lease === undefined
-      ? remainingOfEmptied(emptiedLeaseOf(this.#driver.store, id), this.#date)
+      ? remainingOfEmptied(emptiedLeaseOf(this.#driver.store, id), this.#wallClock)
       : Math.max(0, this.#timekeeper.remainingMs(lease, this.#clock.monotonicMs()));
   }
 

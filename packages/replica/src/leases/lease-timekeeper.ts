@@ -1,8 +1,13 @@
 import type { Lease, Store } from '@quorate/kv';
 import { assert, type MonotonicMs, type Term } from '@quorate/raft';
 import type { Clock } from '../ports.ts';
-import { type DateRange, dateToleranceMs, isSplit, type LeaseDate } from '../time/date-policies.ts';
-import { endDateAt } from './end-date.ts';
+import {
+  type WallTimeRange,
+  wallTimeToleranceMs,
+  isSplit,
+  type LeaseWallClock,
+} from '../time/clock-policies.ts';
+import { endTimeAt } from './end-time.ts';
 import type { LeaseClock } from './lease-clock.ts';
 import { LeaseQueue } from './lease-queue.ts';
 import { TimingWheel } from './timing-wheel.ts';
@@ -23,9 +28,9 @@ type TimedLease = {
   /** A later lease with the same id is another object. */
   readonly lease: Lease;
   readonly ttlSeconds: number;
-  /** The times of a dated lease are on a clock that never stands still: see `#timeOf`. */
-  readonly isDated: boolean;
-  /** Whether its deadline rests on the date at which this member began to lead. */
+  /** The times of a wall-clock lease are on a clock that never stands still: see `#timeOf`. */
+  readonly usesWallClock: boolean;
+  /** Whether its deadline rests on the time at which this member began to lead. */
   isInherited: boolean;
   use: LeaseUse;
   deadlineMs: MonotonicMs;
@@ -52,7 +57,7 @@ type TimedLease = {
 
 /** The leases with the same use and clock whose TTLs are between the same powers of two. */
 type Lane = {
-  readonly isDated: boolean;
+  readonly usesWallClock: boolean;
   readonly wheel: TimingWheel<TimedLease>;
   readonly expired: LeaseQueue<TimedLease>;
 };
@@ -60,9 +65,9 @@ type Lane = {
 type Leadership = {
   readonly term: Term;
   readonly sinceMs: MonotonicMs;
-  /** The earliest that the date can have been then, and by how much it may have been later. */
-  sinceDateMs: number;
-  doubtMs: number;
+  /** The earliest that the wall-clock time can have been then, and by how much it may have been later. */
+  sinceWallMs: number;
+  uncertaintyMs: number;
   /** What the lease clock had missed by then. */
   readonly missedMs: number;
 };
@@ -75,9 +80,9 @@ export type LeaseCheckpoint = { readonly id: bigint; readonly remainingMs: numbe
 /**
  * Knows when leases end. Only the leader needs this, so it is active from the time when this member has applied an
  * entry of its own term until it is deposed. By then, all decisions of earlier leaders are applied. Each lease starts
- * with the remaining time from its last checkpoint, or with its whole TTL. A dated lease gets no more than the time until
- * its date. From then on only the time that passes counts, and a checkpoint corrects a date that disagrees. But if the voters
- * disagreed about the date at the start, the majority's date shortens the inherited leases as soon as it is known.
+ * with the remaining time from its last checkpoint, or with its whole TTL. A wall-clock lease gets no more than the time until
+ * its logged end. From then on only the time that passes counts, and a checkpoint corrects a wall-clock time that disagrees. But if the voters
+ * disagreed about the wall-clock time at the start, the majority's time shortens the inherited leases as soon as it is known.
  *
  * The cost does not depend on the number of leases. A lease is checked when it may have expired, and when half of its
  * TTL has passed without a renewal. A renewal only sets the deadline.
@@ -87,28 +92,28 @@ export type LeaseCheckpoint = { readonly id: bigint; readonly remainingMs: numbe
  */
 export class LeaseTimekeeper {
   readonly #store: Pick<Store, 'lease' | 'leases' | 'isWithinEntry'>;
-  readonly #date: LeaseDate | null;
+  readonly #wallClock: LeaseWallClock | null;
   readonly #clock: Pick<LeaseClock, 'stoppedMs'>;
-  #dateChanges = 0;
+  #clockChanges = 0;
   /** What the lease clock has missed in this term. */
   #missedMs = 0;
-  /** When the entries through `index` were committed, by the clock of dated leases, from the one that is applied on. */
+  /** When the entries through `index` were committed, by the clock of wall-clock leases, from the one that is applied on. */
   #commits: { readonly index: number; readonly timeMs: MonotonicMs }[] = [];
   #mustCheckAll = false;
   #leadership: Leadership | null = null;
   #timed = new Map<bigint, TimedLease>();
   #lanes = new Map<number, Lane>();
-  /** The leases that were not checked since this member became the leader, or the date jumped. Null when all were. */
+  /** The leases that were not checked since this member became the leader, or the clock jumped. Null when all were. */
   #unchecked: Iterator<Lease> | null = null;
   #checkpoints = new LeaseQueue<TimedLease>();
 
   constructor(
     store: Pick<Store, 'lease' | 'leases' | 'isWithinEntry'>,
-    date: LeaseDate | null = null,
+    wallClock: LeaseWallClock | null = null,
     clock: Pick<LeaseClock, 'stoppedMs'> = { stoppedMs: 0 },
   ) {
     this.#clock = clock;
-    this.#date = date;
+    this.#wallClock = wallClock;
     this.#store = store;
   }
 
@@ -121,13 +126,13 @@ export class LeaseTimekeeper {
   begin(term: Term, nowMs: MonotonicMs): void {
     this.end();
     this.#missedMs = 0;
-    this.#dateChanges = this.#date?.changes ?? 0;
-    const date = this.#date?.now() ?? null;
+    this.#clockChanges = this.#wallClock?.changes ?? 0;
+    const wallTime = this.#wallClock?.now() ?? null;
     this.#leadership = {
       term,
       sinceMs: nowMs,
-      sinceDateMs: date?.earliestMs ?? -Infinity,
-      doubtMs: date !== null && isSplit(date) ? date.latestMs - date.earliestMs : 0,
+      sinceWallMs: wallTime?.earliestMs ?? -Infinity,
+      uncertaintyMs: wallTime !== null && isSplit(wallTime) ? wallTime.latestMs - wallTime.earliestMs : 0,
       missedMs: this.#allMissedMs(),
     };
     this.#unchecked = this.#store.leases()[Symbol.iterator]();
@@ -145,7 +150,7 @@ export class LeaseTimekeeper {
   /** Called with the commit index after each step. The member's own clock is read only if that has advanced. */
   committed(index: number, clock: Pick<Clock, 'monotonicMs'>): void {
     if (this.#leadership === null || index <= (this.#commits.at(-1)?.index ?? 0)) return;
-    const timeMs = clock.monotonicMs() + (this.#date?.suspendedMs() ?? 0) - this.#leadership.missedMs;
+    const timeMs = clock.monotonicMs() + (this.#wallClock?.suspendedMs() ?? 0) - this.#leadership.missedMs;
     this.#commits.push({ index, timeMs });
   }
 
@@ -155,7 +160,7 @@ export class LeaseTimekeeper {
   }
 
   /**
-   * Called when the grant of a lease is applied. A dated lease runs from its commit, because a follower may have answered the
+   * Called when the grant of a lease is applied. A wall-clock lease runs from its commit, because a follower may have answered the
    * client long before a leader with a backlog or a pause gets here.
    */
   granted(id: bigint, nowMs: MonotonicMs, use: LeaseUse = 'granted'): void {
@@ -176,7 +181,7 @@ export class LeaseTimekeeper {
     this.#readClocks(nowMs);
     const committedMs = this.#commits[0]?.timeMs ?? nowMs + this.#missedMs;
     const sinceMs = lease.endDateMs === undefined ? nowMs : committedMs;
-    this.#checkDate(lease, this.#time(lease, sinceMs, lease.remainingMs, use), nowMs);
+    this.#checkEndTime(lease, this.#time(lease, sinceMs, lease.remainingMs, use), nowMs);
   }
 
   /** The remaining time of an existing lease in milliseconds. 0 or less if it has expired. */
@@ -247,7 +252,7 @@ export class LeaseTimekeeper {
   /** Takes at most `max` leases to checkpoint. They must be proposed at once, before any renewal. */
   takeCheckpoints(max: number, nowMs: MonotonicMs): LeaseCheckpoint[] {
     this.#readClocks(nowMs);
-    const date = this.#date?.now() ?? null;
+    const wallTime = this.#wallClock?.now() ?? null;
     const checkpoints: LeaseCheckpoint[] = [];
     while (checkpoints.length < max) {
       const timed = this.#checkpoints.take();
@@ -255,7 +260,7 @@ export class LeaseTimekeeper {
       const leftMs = this.#leftMs(timed, nowMs);
       const isNeeded = timed.checkpoint === 'queued' && leftMs > 0 && !timed.hasEnded;
       timed.checkpoint = 'none';
-      if (!isNeeded || wouldExtend(this.#store.lease(timed.id), leftMs, date)) continue;
+      if (!isNeeded || wouldExtend(this.#store.lease(timed.id), leftMs, wallTime)) continue;
       timed.lessProposed += 1;
       checkpoints.push({ id: timed.id, remainingMs: Math.ceil(leftMs) });
     }
@@ -302,7 +307,7 @@ export class LeaseTimekeeper {
     if (this.#store.lease(id) === undefined) this.#forget(id);
   }
 
-  /** Called when many dated leases have lost their keys. */
+  /** Called when many wall-clock leases have lost their keys. */
   checkAllAgain(): void {
     this.#mustCheckAll = true;
   }
@@ -311,8 +316,8 @@ export class LeaseTimekeeper {
    * The lease clock misses suspensions and backlogs, because holders cannot renew their leases meanwhile. The TTL of a key
    * counts them.
    */
-  #timeOf({ isDated }: Pick<Lane, 'isDated'>, nowMs: MonotonicMs): MonotonicMs {
-    return isDated ? nowMs + this.#missedMs : nowMs;
+  #timeOf({ usesWallClock }: Pick<Lane, 'usesWallClock'>, nowMs: MonotonicMs): MonotonicMs {
+    return usesWallClock ? nowMs + this.#missedMs : nowMs;
   }
 
   #leftMs(timed: TimedLease, nowMs: MonotonicMs): number {
@@ -320,32 +325,32 @@ export class LeaseTimekeeper {
   }
 
   #allMissedMs(): number {
-    return (this.#date?.suspendedMs() ?? 0) + this.#clock.stoppedMs;
+    return (this.#wallClock?.suspendedMs() ?? 0) + this.#clock.stoppedMs;
   }
 
   #readClocks(nowMs: MonotonicMs): void {
     if (this.#leadership === null) return;
     this.#missedMs = this.#allMissedMs() - this.#leadership.missedMs;
-    if (this.#leadership.doubtMs > 0) this.#countDowntime(this.#leadership, nowMs);
+    if (this.#leadership.uncertaintyMs > 0) this.#countDowntime(this.#leadership, nowMs);
   }
 
   /** Takes from the inherited leases the time before this term that a majority has confirmed since. */
   #countDowntime(leadership: Leadership, nowMs: MonotonicMs): void {
-    const date = this.#date?.now() ?? null;
-    if (date === null) return;
+    const wallTime = this.#wallClock?.now() ?? null;
+    if (wallTime === null) return;
     const ledMs = nowMs + this.#missedMs - leadership.sinceMs;
-    // A date beyond the doubt was set while this member led, which changes no TTL.
-    const gainMs = Math.min(date.earliestMs - ledMs - leadership.sinceDateMs, leadership.doubtMs);
-    if (!isSplit(date)) leadership.doubtMs = 0;
-    if (gainMs <= dateToleranceMs) return;
-    leadership.sinceDateMs += gainMs;
-    leadership.doubtMs = Math.max(0, leadership.doubtMs - gainMs);
-    const { sinceMs, sinceDateMs } = leadership;
+    // A wall-clock time beyond the clock uncertainty was set while this member led, which changes no TTL.
+    const gainMs = Math.min(wallTime.earliestMs - ledMs - leadership.sinceWallMs, leadership.uncertaintyMs);
+    if (!isSplit(wallTime)) leadership.uncertaintyMs = 0;
+    if (gainMs <= wallTimeToleranceMs) return;
+    leadership.sinceWallMs += gainMs;
+    leadership.uncertaintyMs = Math.max(0, leadership.uncertaintyMs - gainMs);
+    const { sinceMs, sinceWallMs } = leadership;
     for (const timed of this.#timed.values()) {
       const lease = timed.isInherited && !timed.isExpired ? this.#store.lease(timed.id) : undefined;
       if (lease?.endDateMs === undefined) continue;
       timed.wheel?.remove(timed, timed.slot);
-      timed.deadlineMs = Math.min(timed.deadlineMs, sinceMs + endDateAt(lease, sinceDateMs) - sinceDateMs);
+      timed.deadlineMs = Math.min(timed.deadlineMs, sinceMs + endTimeAt(lease, sinceWallMs) - sinceWallMs);
       this.#schedule(timed);
     }
   }
@@ -373,15 +378,15 @@ export class LeaseTimekeeper {
     timed.checkpoint = 'queued';
   }
 
-  /** A checkpoint ends a dated lease that has lost its keys, and corrects a date that would mislead the next leader. */
-  #checkDate({ endDateMs, keys, isShared }: Lease, timed: TimedLease, nowMs: MonotonicMs): void {
+  /** A checkpoint ends a wall-clock lease that has lost its keys, and corrects a wall-clock time that would mislead the next leader. */
+  #checkEndTime({ endDateMs, keys, isShared }: Lease, timed: TimedLease, nowMs: MonotonicMs): void {
     if (endDateMs === undefined || this.#hasExpired(timed, nowMs)) return;
     if (keys.size === 0 && isShared !== true) this.#queueCheckpoint(timed);
-    const date = this.#date?.now() ?? null;
-    if (date === null) return;
+    const wallTime = this.#wallClock?.now() ?? null;
+    if (wallTime === null) return;
     const impliedMs = endDateMs - this.#leftMs(timed, nowMs);
-    const errorMs = Math.max(date.earliestMs - impliedMs, impliedMs - date.latestMs);
-    if (errorMs > dateToleranceMs) this.#queueCheckpoint(timed);
+    const errorMs = Math.max(wallTime.earliestMs - impliedMs, impliedMs - wallTime.latestMs);
+    if (errorMs > wallTimeToleranceMs) this.#queueCheckpoint(timed);
   }
 
   #hasExpired(timed: TimedLease, nowMs: MonotonicMs): boolean {
@@ -397,13 +402,17 @@ export class LeaseTimekeeper {
     timed.slot = timed.wheel.add(timed, Math.min(timed.deadlineMs, timed.checkpointMs));
   }
 
-  #laneOf({ use, ttlSeconds, isDated }: TimedLease): Lane {
+  #laneOf({ use, ttlSeconds, usesWallClock }: TimedLease): Lane {
     assert(this.#leadership !== null, 'only a leader has lanes');
     const kind = Math.floor(Math.log2(ttlSeconds)) * leaseUses.length + leaseUses.indexOf(use);
-    const key = 2 * kind + Number(isDated);
+    const key = 2 * kind + Number(usesWallClock);
     let lane = this.#lanes.get(key);
     if (lane === undefined) {
-      lane = { isDated, wheel: new TimingWheel(slotMs, this.#leadership.sinceMs), expired: new LeaseQueue() };
+      lane = {
+        usesWallClock,
+        wheel: new TimingWheel(slotMs, this.#leadership.sinceMs),
+        expired: new LeaseQueue(),
+      };
       this.#lanes.set(key, lane);
     }
     return lane;
@@ -429,18 +438,18 @@ export class LeaseTimekeeper {
     assert(this.#leadership !== null, 'only a leader knows when leases end');
     const known = this.#timed.get(lease.id);
     if (known !== undefined) return known;
-    const { sinceMs, sinceDateMs } = this.#leadership;
-    const untilDateMs = endDateAt(lease, sinceDateMs) - sinceDateMs;
-    const timed = this.#time(lease, sinceMs, Math.min(lease.remainingMs, untilDateMs));
+    const { sinceMs, sinceWallMs } = this.#leadership;
+    const untilWallMs = endTimeAt(lease, sinceWallMs) - sinceWallMs;
+    const timed = this.#time(lease, sinceMs, Math.min(lease.remainingMs, untilWallMs));
     timed.isInherited = true;
     return timed;
   }
 
   #checkOlderLeases(nowMs: MonotonicMs): void {
     assert(this.#leadership !== null, 'only a leader looks at leases');
-    const dateChanges = this.#date?.changes ?? 0;
-    if (this.#unchecked === null && (this.#mustCheckAll || dateChanges !== this.#dateChanges)) {
-      this.#dateChanges = dateChanges;
+    const clockChanges = this.#wallClock?.changes ?? 0;
+    if (this.#unchecked === null && (this.#mustCheckAll || clockChanges !== this.#clockChanges)) {
+      this.#clockChanges = clockChanges;
       this.#mustCheckAll = false;
       this.#unchecked = this.#store.leases()[Symbol.iterator]();
     }
@@ -449,7 +458,7 @@ export class LeaseTimekeeper {
       if (next.done === true) {
         this.#unchecked = null;
       } else {
-        this.#checkDate(next.value, this.#timedLease(next.value), nowMs);
+        this.#checkEndTime(next.value, this.#timedLease(next.value), nowMs);
       }
     }
   }
@@ -459,7 +468,7 @@ export class LeaseTimekeeper {
       id: lease.id,
       lease,
       ttlSeconds: lease.ttlSeconds,
-      isDated: lease.endDateMs !== undefined,
+      usesWallClock: lease.endDateMs !== undefined,
       isInherited: false,
       use,
       deadlineMs: sinceMs + remainingMs,
@@ -481,14 +490,17 @@ export class LeaseTimekeeper {
 }
 
 /**
- * Whether a checkpoint would move an end that may be right. It gets the latest date, so while the voters disagree it would
+ * Whether a checkpoint would move an end that may be right. It gets the latest time, so while the voters disagree it would
  * erase a downtime that the majority has yet to confirm.
  */
-function wouldExtend(lease: Lease | undefined, leftMs: number, date: DateRange | null): boolean {
-  if (lease?.endDateMs === undefined || lease.keys.size === 0 || date === null || !isSplit(date))
+function wouldExtend(lease: Lease | undefined, leftMs: number, wallTime: WallTimeRange | null): boolean {
+  if (lease?.endDateMs === undefined || lease.keys.size === 0 || wallTime === null || !isSplit(wallTime))
     return false;
   const impliedMs = lease.endDateMs - leftMs;
-  return impliedMs >= date.earliestMs - dateToleranceMs && impliedMs < date.latestMs - dateToleranceMs;
+  return (
+    impliedMs >= wallTime.earliestMs - wallTimeToleranceMs &&
+    impliedMs < wallTime.latestMs - wallTimeToleranceMs
+  );
 }
 
 /** Half of the TTL. Clients renew more often, so their leases need no checkpoints. */

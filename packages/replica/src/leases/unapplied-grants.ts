@@ -61,7 +61,7 @@ export class UnappliedGrants {
       tellEffects(decodeCommand(entry.data).body, {
         grantLease: (id) => note(this.#grants, id, entry),
         endLease: ends,
-        // A checkpoint ends a dated lease without keys.
+        // A checkpoint ends a wall-clock lease without keys.
         checkpointLease: ends,
       });
     }

@@ -121,7 +121,7 @@ export class FastWrites implements Feature {
     if (this.#driver.isStopped) throw new ReplicaError('stopped', 'the member is stopping');
     const { term } = core;
     const nothing = { term, leads: false, acknowledged: [], mayHaveOthers: false };
-    if (!this.isOffered || this.#driver.corruptionGate.isDoubted) return nothing;
+    if (!this.isOffered || this.#driver.corruptionGate.isUncertain) return nothing;
     if (this.#log === null || !this.#isNormal || !this.#areVoters(voters) || this.#isTooNew) return nothing;
     const acknowledged: number[] = [];
     const durable: Promise<void>[] = [];

@@ -1,4 +1,4 @@
-import type { Mark } from '@quorate/backup/internal';
+import type { LogTimeMark } from '@quorate/backup/internal';
 import { decodeCommand } from '@quorate/kv';
 import { logClockOf } from '@quorate/kv/internal';
 import { toLogIndex } from '@quorate/raft';
@@ -60,7 +60,7 @@ export class Backlog {
   }
 
   /** Looks once for writes without a revision that an earlier process has applied after `end`. */
-  async noteUnseenWrites(end: Mark, attempt: Attempt): Promise<void> {
+  async noteUnseenWrites(end: LogTimeMark, attempt: Attempt): Promise<void> {
     if (end.revision === this.#driver.store.revision) {
       const first = Math.max(end.index + 1, this.#log.firstIndex);
       for await (const entries of this.#log.read(first, this.#unseenThrough, attempt)) {

@@ -1,4 +1,4 @@
-import type { SegmentMark } from '@quorate/backup/internal';
+import type { SegmentTimeMark } from '@quorate/backup/internal';
 import { toLogIndex } from '@quorate/raft';
 import type { FileSystem } from '@quorate/storage';
 import { crc32 } from '@quorate/storage/internal';
@@ -51,8 +51,8 @@ export class CutPoints {
     await this.#fileSystem.syncDirectory(this.#directory);
   }
 
-  /** Divides the marks after the entry `fromIndex` at the points. Each part has the dates of the whole. */
-  async divide(fromIndex: number, marks: readonly SegmentMark[]): Promise<SegmentMark[]> {
+  /** Divides the marks after the entry `fromIndex` at the points. Each part has the timestamps of the whole. */
+  async divide(fromIndex: number, marks: readonly SegmentTimeMark[]): Promise<SegmentTimeMark[]> {
     await this.#load();
     const parts = this.#points.flatMap(({ index, term, revision }) => {
       const whole = index > fromIndex ? marks.find((mark) => mark.index >= index) : undefined;

@@ -38,10 +38,10 @@ async function write({
     limits: { snapshotAfterSegments: 3, segmentEveryMs: 50 },
     ...options,
   });
-  const dates: number[] = [];
+  const timestamps: number[] = [];
   for (let revision = 3; revision <= last; revision += 1) {
     await cluster.clock.advance(revision % 2 === 0 ? 20 : 100);
-    dates[revision] = cluster.clock.wallMs();
+    timestamps[revision] = cluster.clock.wallMs();
     await cluster.propose(put(`k${revision}`, value));
   }
   const { store } = cluster.member(1);
@@ -55,7 +55,7 @@ async function write({
     chain,
     snapshots,
     segments,
-    dates,
+    timestamps,
     index,
     digest,
   };
@@ -63,7 +63,7 @@ async function write({
 
 /** Two histories with the same id, chain and indexes, as a cluster and its copy have. */
 const [original, copy] = [await write({}), await write({ value: 'other' })];
-const { snapshots, segments, dates } = original;
+const { snapshots, segments, timestamps } = original;
 const written = (): MemoryBucket => new MemoryBucket(undefined, new Map(original.bucket.objects));
 
 async function revisionOf(bucket: MemoryBucket, target: Target, filter?: ChainFilter): Promise<number> {
@@ -96,12 +96,12 @@ test('a time gives the last write that is not after it', async () => {
     [2, 8, 4, 6, 8, 10, 12],
   );
   for (let revision = 3; revision <= 12; revision += 1) {
-    assert.equal(await revisionOf(bucket, at(dates[revision] - 1)), revision - 1);
-    assert.equal(await revisionOf(bucket, at(dates[revision])), revision);
+    assert.equal(await revisionOf(bucket, at(timestamps[revision] - 1)), revision - 1);
+    assert.equal(await revisionOf(bucket, at(timestamps[revision])), revision);
   }
-  assert.equal(await revisionOf(bucket, at(dates[12] + 1e9)), 12);
+  assert.equal(await revisionOf(bucket, at(timestamps[12] + 1e9)), 12);
   await assert.rejects(
-    revisionOf(bucket, at(dates[3] - 1e6)),
+    revisionOf(bucket, at(timestamps[3] - 1e6)),
     /before the oldest backup\. It can restore revision 2 .* to revision 12 /,
   );
   await assert.rejects(revisionOf(bucket, { kind: 'revision', revision: 13 }), /after the newest backup/);
@@ -151,7 +151,7 @@ test('a gap is named, and nothing before it passes for the newest state', async 
   const bucket = written();
   const { firstIndex, index } = segments[3];
   bucket.objects.delete(objectName(segments[3]));
-  for (const target of [newest, at(dates[10])]) {
+  for (const target of [newest, at(timestamps[10])]) {
     await assert.rejects(
       revisionOf(bucket, target),
       new RegExp(
@@ -161,7 +161,7 @@ test('a gap is named, and nothing before it passes for the newest state', async 
   }
   assert.equal(await revisionOf(bucket, { kind: 'index', index: firstIndex - 1 }), 8);
   bucket.objects.delete(objectName(segments[0]));
-  await assert.rejects(revisionOf(bucket, at(dates[3])), /is in a gap/);
+  await assert.rejects(revisionOf(bucket, at(timestamps[3])), /is in a gap/);
   const gaps = [segments[0], segments[3]].map(
     (lost) => `entries ${lost.firstIndex} to ${lost.index} are missing`,
   );
@@ -206,22 +206,25 @@ test('verify finds a snapshot that the changes do not lead to', async () => {
 });
 
 test('several clusters or histories need a choice', async () => {
-  const bootstrappedAgain = await write({ last: 2, seed: 500, dateAheadMs: () => 3_600_000 });
+  const bootstrappedAgain = await write({ last: 2, seed: 500, clockAheadMs: () => 3_600_000 });
   const bucket = await sealed(bootstrappedAgain.plain, written());
   await assert.rejects(revisionOf(bucket, newest), {
     code: 'ambiguous',
     message: /bootstrapped again or copied/,
   });
-  assert.equal(await revisionOf(bucket, at(dates[4])), 4);
+  assert.equal(await revisionOf(bucket, at(timestamps[4])), 4);
   assert.equal(await revisionOf(bucket, newest, { chain: original.chain.chain }), 12);
   await sealed(original.plain, bucket, (name) => name.replace('07/', 'c2/'));
-  await assert.rejects(revisionOf(bucket, at(dates[4])), { code: 'ambiguous', message: /several clusters/ });
+  await assert.rejects(revisionOf(bucket, at(timestamps[4])), {
+    code: 'ambiguous',
+    message: /several clusters/,
+  });
   assert.equal(await revisionOf(bucket, newest, { clusterId: 0xc2n }), 12);
 });
 
 test('another key is a problem of one chain, and no earlier moment of that is suggested', async () => {
   const reader = await openMemoryReader(written(), { sealer: createSealer(Buffer.alloc(32)) });
-  await assert.rejects(reader.locate(at(dates[9])), /leave out the key file$/);
+  await assert.rejects(reader.locate(at(timestamps[9])), /leave out the key file$/);
   const { objects, problems } = await verifyChain(reader, reader.chains()[0], () => undefined);
   assert.deepEqual([objects, problems.length], [0, 1]);
   assert.match(problems[0], /is not encrypted/);

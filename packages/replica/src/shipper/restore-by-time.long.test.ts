@@ -73,7 +73,7 @@ test('a time that no member has logged is refused', async () => {
   assert.deepEqual(await restoreAt(cluster, [wallMs]), ['3 or 5']);
 });
 
-test('a leader whose disk stalls does not date a write after a follower has answered it', async () => {
+test('a leader whose disk stalls does not stamp a write after a follower has answered it', async () => {
   await using cluster = await begin();
   await write(cluster);
   const stall = Promise.withResolvers<void>();
@@ -90,7 +90,7 @@ test('a leader whose disk stalls does not date a write after a follower has answ
   assert.deepEqual(await restoreAt(cluster, [wallMs]), ['3 or 4']);
 });
 
-test('a leader that pauses for less than an election timeout does not date a write after a follower has answered it', async () => {
+test('a leader that pauses for less than an election timeout does not stamp a write after a follower has answered it', async () => {
   await using cluster = await begin({ raft: { electionTimeoutTicks: 100 } });
   await write(cluster);
   const stall = Promise.withResolvers<void>();
@@ -135,7 +135,7 @@ for (const [members, byMs, isRestarted, expected] of [
     let aheadMs = 0;
     await using cluster = await begin({
       members,
-      dateAheadMs: (member) => (member === 1 ? aheadMs : 0),
+      clockAheadMs: (member) => (member === 1 ? aheadMs : 0),
     });
     const times = [await write(cluster)];
     for (const toMs of [byMs, 0]) {
@@ -148,9 +148,9 @@ for (const [members, byMs, isRestarted, expected] of [
   });
 }
 
-test('a correction of the date shows although the next upload comes after the wrong dates', async () => {
+test('a correction of the clock shows although the next upload comes after the wrong timestamps', async () => {
   let aheadMs = 0;
-  await using cluster = await begin({ members: 1, dateAheadMs: () => aheadMs });
+  await using cluster = await begin({ members: 1, clockAheadMs: () => aheadMs });
   await write(cluster);
   await restart(cluster, () => (aheadMs = 5000));
   await write(cluster);
@@ -170,7 +170,7 @@ test('a correction of the date shows although the next upload comes after the wr
 
 test('small steps of a clock that add up to a jump give no wrong state', async () => {
   let aheadMs = 0;
-  await using cluster = await begin({ members: 1, dateAheadMs: () => aheadMs });
+  await using cluster = await begin({ members: 1, clockAheadMs: () => aheadMs });
   const times = [await write(cluster)];
   for (let step = 0; step < 5; step += 1) {
     aheadMs += 1000;
@@ -183,7 +183,7 @@ test('small steps of a clock that add up to a jump give no wrong state', async (
 
 test('no wrong state comes of clocks that are all set back before a leader is elected', async () => {
   let aheadMs = 0;
-  await using cluster = await begin({ dateAheadMs: () => aheadMs });
+  await using cluster = await begin({ clockAheadMs: () => aheadMs });
   await write(cluster);
   await cluster.clock.advance(6000);
   const idleMs = cluster.clock.wallMs() - 1000;
@@ -219,11 +219,11 @@ test('a new key leaves a gap only if writes are missing', async () => {
   );
 });
 
-test('a wrong date in a chain that was given up does not hide the newest state', async () => {
+test('a wrong timestamp in a chain that was given up does not hide the newest state', async () => {
   let aheadMs = yearMs;
   await using cluster = await begin({
     members: 1,
-    dateAheadMs: () => aheadMs,
+    clockAheadMs: () => aheadMs,
     limits: { backlogMaxBytes: 40_000 },
   });
   await write(cluster);

@@ -71,7 +71,7 @@ for (const [members, byMs, isRestarted, expected] of [
 ] as const) {
   test(`one clock of ${members} ${isRestarted ? 'starts off' : 'jumps'} by ${byMs} ms, and is corrected`, async () => {
     let aheadMs = 0;
-    await using cluster = await begin({ members, dateAheadMs: (member) => (member === 1 ? aheadMs : 0) });
+    await using cluster = await begin({ members, clockAheadMs: (member) => (member === 1 ? aheadMs : 0) });
     const times = [await write(cluster)];
     for (const toMs of [byMs, 0]) {
       if (isRestarted) await restart(cluster, () => (aheadMs = toMs));
@@ -85,7 +85,7 @@ for (const [members, byMs, isRestarted, expected] of [
 
 test('a time that the clock has passed twice is found within one segment', async () => {
   let aheadMs = 0;
-  await using cluster = await begin({ members: 1, dateAheadMs: () => aheadMs });
+  await using cluster = await begin({ members: 1, clockAheadMs: () => aheadMs });
   await write(cluster, 1500);
   const twiceMs = await write(cluster);
   await write(cluster);
@@ -125,7 +125,7 @@ test('a time before a new key needs the old one', async () => {
 
 test('a time is refused that the clock may have passed in a pause, before it was set back', async () => {
   let aheadMs = 0;
-  await using cluster = await begin({ members: 1, dateAheadMs: () => aheadMs });
+  await using cluster = await begin({ members: 1, clockAheadMs: () => aheadMs });
   const twiceMs = (await write(cluster, 3000)) - 500;
   aheadMs = -2000;
   await write(cluster);

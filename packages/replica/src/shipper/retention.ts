@@ -2,8 +2,8 @@ import { replaces, type ChainId, objectName } from '@quorate/backup/internal';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
-import type { ClusterDate } from '../time/cluster-date.ts';
-import { removalDateMs } from '../time/date-policies.ts';
+import type { ClusterClock } from '../time/cluster-clock.ts';
+import { removalTimeMs } from '../time/clock-policies.ts';
 import type { ChainHistories } from './chain-histories.ts';
 import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
@@ -19,16 +19,16 @@ type Listed = { readonly id: ChainId; readonly snapshots: readonly Stored[] };
 /** Removes what no moment of the retention period needs, and only from chains of this cluster's history. */
 export class Retention {
   readonly #driver: Driver;
-  readonly #date: ClusterDate;
+  readonly #wallClock: ClusterClock;
   readonly #options: BackupOptions;
   readonly #histories: ChainHistories;
   /** How much history may be removed now. */
   #creditMs = 0;
   #creditedAtMs: MonotonicMs;
 
-  constructor(driver: Driver, date: ClusterDate, options: BackupOptions, histories: ChainHistories) {
+  constructor(driver: Driver, wallClock: ClusterClock, options: BackupOptions, histories: ChainHistories) {
     this.#driver = driver;
-    this.#date = date;
+    this.#wallClock = wallClock;
     this.#options = options;
     this.#histories = histories;
     this.#creditedAtMs = driver.clock.monotonicMs();
@@ -47,7 +47,7 @@ export class Retention {
     // First, because a bucket may refuse every removal.
     await new Succession(this.#driver, this.#options).disputeClaims(attempt);
     const chains = await this.#ownChains(current, own, attempt);
-    const cutoffMs = removalDateMs(await this.#date.measure()) - this.#options.retentionMs;
+    const cutoffMs = removalTimeMs(await this.#wallClock.measure()) - this.#options.retentionMs;
     let kept: readonly Stored[] = [];
     for (const [at, chain] of chains.entries()) {
       const bases = chains
@@ -86,7 +86,7 @@ export class Retention {
     for (;;) {
       const [oldest, ...later] = kept;
       if (oldest === undefined) return kept;
-      // Dates in the future, and dates that go back, are from wrong clocks. The next sound snapshot decides for them.
+      // Timestamps in the future, and timestamps that go back, are from wrong clocks. The next sound snapshot decides for them.
       const fromMs = oldest.wallMs <= nowMs ? oldest.wallMs : 0;
       const next = later.find(({ wallMs }) => wallMs >= fromMs && wallMs <= nowMs);
       if (next === undefined || next.wallMs > cutoffMs || !this.#spend(next.wallMs - oldest.wallMs)) {

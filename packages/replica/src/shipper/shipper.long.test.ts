@@ -209,7 +209,7 @@ test('segments go on while a snapshot is uploaded, and the store is free meanwhi
   slow.resolve();
 });
 
-test('a clock that jumps is reported, leaves no date behind and does not remove the history at once, and an emptied bucket is filled again', async () => {
+test('a clock that jumps is reported, leaves no timestamp behind and does not remove the history at once, and an emptied bucket is filled again', async () => {
   await using cluster = await BackedUpCluster.begin({ members: 1, limits: { snapshotAfterSegments: 1 } });
   const { clock } = cluster;
   const trueMs = clock.wallMs.bind(clock);

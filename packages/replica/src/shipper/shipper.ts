@@ -9,8 +9,8 @@ import {
   type BackupStatus,
   defaultBackupLimits,
 } from '../options/backup-options.ts';
-import type { ClusterDate } from '../time/cluster-date.ts';
-import { BackupDate, dateAfter } from '../time/legacy/backup-date.ts';
+import type { ClusterClock } from '../time/cluster-clock.ts';
+import { BackupClock, timestampAfter } from '../time/legacy/backup-clock.ts';
 import type { Timestamps } from '../time/timestamps.ts';
 import { AppliedLog, witnessMaxEntries } from './applied-log.ts';
 import { Backlog } from './backlog.ts';
@@ -49,7 +49,7 @@ export class Shipper implements Feature {
   readonly #retention: Retention;
   readonly #schedule: Schedule;
   readonly #backlog: Backlog;
-  readonly #date: BackupDate;
+  readonly #wallClock: BackupClock;
   readonly #jobs: Readonly<Record<'segments' | 'snapshot' | 'retention' | 'cutPoints', Job>>;
   readonly #counts = { failures: 0, chainsGivenUp: 0 };
   #role: Role = { name: 'following', term: null, ledMs: -Infinity };
@@ -57,7 +57,7 @@ export class Shipper implements Feature {
 
   constructor(
     driver: Driver,
-    date: ClusterDate,
+    wallClock: ClusterClock,
     options: BackupOptions,
     {
       timestamps,
@@ -73,7 +73,7 @@ export class Shipper implements Feature {
     this.#times = new WriteTimes(driver.clock, markEveryMs);
     this.#log = new AppliedLog(driver);
     this.#backlog = new Backlog(driver, this.#log, this.#times);
-    this.#date = new BackupDate(driver, date, timestamps);
+    this.#wallClock = new BackupClock(driver, wallClock, timestamps);
     this.#histories = new ChainHistories(driver, options);
     this.#finder = new ChainFinder(driver, options, this.#log, this.#histories);
     this.#staleCheck = new StaleCheck(driver, options, {
@@ -83,7 +83,7 @@ export class Shipper implements Feature {
       finder: this.#finder,
     });
     this.#uploader = new Uploader(driver, options, this.#log);
-    this.#retention = new Retention(driver, date, options, this.#histories);
+    this.#retention = new Retention(driver, wallClock, options, this.#histories);
     this.#jobs = {
       segments: this.#job('keep the backup', stallMs, retryMaxMs),
       snapshot: this.#job('upload a snapshot', snapshotStallMs, snapshotRetryMaxMs),
@@ -115,7 +115,7 @@ export class Shipper implements Feature {
     const ageMs = Math.round(Math.max(countedMs, nowMs - (this.#state.unrestorableSinceMs ?? nowMs)));
     const problem = this.#staleCheck.isHolding
       ? 'nothing is uploaded while the alarm STALE is raised'
-      : this.#date.problem;
+      : this.#wallClock.problem;
     return {
       url: this.#options.bucket.url,
       state: isLeader ? (failure === null ? working : 'failing') : 'standby',
@@ -192,7 +192,7 @@ export class Shipper implements Feature {
     if (chain === null || role.name !== 'shipping') return;
     if (this.#histories.isUnrecorded(chain.id.chain)) return;
     const isWanted = (chain.snapshot === null || role.isSnapshotDue) && segments.error === null;
-    if (maySnapshot === true && isWanted && !store.isWithinEntry && !corruptionGate.isDoubted) {
+    if (maySnapshot === true && isWanted && !store.isWithinEntry && !corruptionGate.isUncertain) {
       role.dueThrough = store.appliedIndex;
       snapshot.start(async (attempt) => this.#sendSnapshot(chain, attempt));
     }
@@ -341,7 +341,7 @@ export class Shipper implements Feature {
     const { clock, store } = this.#driver;
     const known = this.#chain;
     this.#schedule.lastMs.listing = clock.monotonicMs();
-    await this.#date.refresh();
+    await this.#wallClock.refresh();
     attempt.progressed();
     const found = await this.#findChain(known, attempt);
     if (found !== null) {
@@ -405,14 +405,14 @@ export class Shipper implements Feature {
     const { store, clock, random, options, electionTimeoutMs } = this.#driver;
     const { bucket } = this.#options;
     const newest = (await listChains(bucket, options.clusterId, attempt)).at(-1);
-    await this.#date.refresh();
+    await this.#wallClock.refresh();
     await new Succession(this.#driver, this.#options).announce(attempt);
     // A deposed leader must not begin a chain, which would seem to be the newest.
     await this.#driver.catchUp({ deadlineMs: clock.monotonicMs() + 5 * electionTimeoutMs });
     attempt.progressed();
     if (store.isWithinEntry) return;
     const { appliedIndex: index, revision } = store;
-    const wallMs = dateAfter(this.#state.stored?.end.wallMs ?? 0, this.#date.latestMs);
+    const wallMs = timestampAfter(this.#state.stored?.end.wallMs ?? 0, this.#wallClock.latestMs);
     const loggedMs = logClockOf(store)?.wallMs;
     this.#times.endPeriod();
     const link = await this.#log.firstLink(index, attempt);
@@ -487,12 +487,12 @@ export class Shipper implements Feature {
   async #sendSegment(chain: OwnChain, attempt: Attempt): Promise<boolean> {
     const { segmentMaxBytes } = this.#limits;
     if (!(await this.#recordHistory(chain, attempt))) return false;
-    await this.#date.refresh();
+    await this.#wallClock.refresh();
     attempt.progressed();
     const state = this.#state;
     if (state.name !== 'open' || state.chain !== chain) return false;
     this.#schedule.lastMs.segment = this.#driver.clock.monotonicMs();
-    const marks = this.#times.marksAfter(chain.end, this.#date.offsets);
+    const marks = this.#times.marksAfter(chain.end, this.#wallClock.offsets);
     if (marks.length === 0) return false;
     const segment = state.unsent ?? (await this.#uploader.encode(chain, marks, segmentMaxBytes, attempt));
     attempt.progressed();
@@ -521,7 +521,7 @@ export class Shipper implements Feature {
     const { segments, segmentBytes } = chain;
     try {
       const wallMs =
-        logClockOf(this.#driver.store)?.wallMs ?? dateAfter(chain.end.wallMs, this.#date.latestMs);
+        logClockOf(this.#driver.store)?.wallMs ?? timestampAfter(chain.end.wallMs, this.#wallClock.latestMs);
       const object = await this.#uploader.spoolSnapshot(chain, wallMs, attempt);
       // A new leader recognizes a chain by its last segment, so no snapshot may be ahead of that.
       while ((this.#chain?.end.index ?? 0) < object.index) {

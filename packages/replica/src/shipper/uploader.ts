@@ -1,7 +1,7 @@
 import {
   clockToleranceMs,
   encodeSegment,
-  type SegmentMark,
+  type SegmentTimeMark,
   objectName,
   segmentMaxBytes,
   type SegmentObject,
@@ -55,7 +55,7 @@ export class Uploader {
    */
   async encode(
     { id, end }: OwnChain,
-    noted: readonly SegmentMark[],
+    noted: readonly SegmentTimeMark[],
     wantedBytes: number,
     attempt: Attempt,
   ): Promise<EncodedSegment | null> {
@@ -65,7 +65,7 @@ export class Uploader {
     const marks = hasEarliest
       ? divided
       : divided.map(({ index, revision, wallMs }) => ({ index, revision, wallMs }));
-    // A restore finds a step back of the date by the names, which have only the last mark. The older format needs the later
+    // A restore finds a step back of the clock by the names, which have only the last mark. The older format needs the later
     // marks, because only their term shows that the first was found in the log.
     const sinceIndex = logClockOf(this.#driver.store)?.sinceIndex ?? Infinity;
     const isStepBack =

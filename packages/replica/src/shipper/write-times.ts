@@ -1,10 +1,10 @@
-import type { Mark, SegmentMark } from '@quorate/backup/internal';
+import type { LogTimeMark, SegmentTimeMark } from '@quorate/backup/internal';
 import type { DecodedCommand } from '@quorate/kv';
 import { needsOf } from '@quorate/protocol/internal';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Clock } from '../ports.ts';
-import type { DateOffsets } from '../time/cluster-date.ts';
-import { dateAfter } from '../time/legacy/backup-date.ts';
+import type { ClockOffsets } from '../time/cluster-clock.ts';
+import { timestampAfter } from '../time/legacy/backup-clock.ts';
 
 /** Entries that were applied at about the same time. */
 type Period = {
@@ -25,7 +25,7 @@ const periodsMax = 16_384;
 /**
  * When this member has applied the entries that are not known to be in the bucket. Every member notes that, because it may lead
  * next. That gives the age of the backlog, and the revisions at which a segment can end. Only entries without a timestamp are
- * dated by it.
+ * stamped by it.
  */
 export class WriteTimes {
   /** The last entry that was noted. */
@@ -72,7 +72,7 @@ export class WriteTimes {
   }
 
   /** When the first write after `point` was applied. Null if there is none that users would miss. */
-  firstWriteAfter({ index, revision }: Pick<Mark, 'index' | 'revision'>): MonotonicMs | null {
+  firstWriteAfter({ index, revision }: Pick<LogTimeMark, 'index' | 'revision'>): MonotonicMs | null {
     const hasWrite = (period: Period | undefined): boolean =>
       period !== undefined && (period.revision > revision || period.otherWriteIndex > index);
     return hasWrite(this.#periods.at(-1)) ? (this.#periods.find(hasWrite)?.fromMs ?? null) : null;
@@ -84,7 +84,10 @@ export class WriteTimes {
   }
 
   /** The marks after `point`. It ends the period. */
-  marksAfter(point: Pick<Mark, 'index' | 'wallMs'>, { lowMs, highMs }: DateOffsets): SegmentMark[] {
+  marksAfter(
+    point: Pick<LogTimeMark, 'index' | 'wallMs'>,
+    { lowMs, highMs }: ClockOffsets,
+  ): SegmentTimeMark[] {
     this.endPeriod();
     // The bucket may have lost a segment whose times are forgotten.
     const isWhole = point.index >= this.#forgottenThrough;
@@ -93,7 +96,7 @@ export class WriteTimes {
       .map(({ index, revision, isWitnessed, fromMs, toMs }, at) => ({
         index,
         revision,
-        wallMs: dateAfter(point.wallMs, Math.floor(toMs + highMs)),
+        wallMs: timestampAfter(point.wallMs, Math.floor(toMs + highMs)),
         earliestMs: isWitnessed && (isWhole || at > 0) ? Math.max(1, Math.floor(fromMs + lowMs)) : 0,
       }));
   }

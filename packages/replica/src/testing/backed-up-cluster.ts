@@ -10,7 +10,7 @@ import { openMemoryReader, plainSealer } from './plain-backup.ts';
 import { ReplicaCluster, type ReplicaClusterOptions } from './replica-cluster.ts';
 
 export type BackedUpOptions = Partial<
-  Pick<ReplicaClusterOptions, 'members' | 'seed' | 'raft' | 'dateAheadMs' | 'versionPolicy'>
+  Pick<ReplicaClusterOptions, 'members' | 'seed' | 'raft' | 'clockAheadMs' | 'versionPolicy'>
 > & {
   /** The content of the bucket, which another cluster may share. */
   readonly objects?: Map<string, Uint8Array>;
@@ -42,7 +42,7 @@ export class BackedUpCluster extends ReplicaCluster {
     super({
       members: options.members ?? 3,
       seed: options.seed ?? 100,
-      ...(options.dateAheadMs === undefined ? {} : { dateAheadMs: options.dateAheadMs }),
+      ...(options.clockAheadMs === undefined ? {} : { clockAheadMs: options.clockAheadMs }),
       ...(options.versionPolicy === undefined ? {} : { versionPolicy: options.versionPolicy }),
       raft: options.raft ?? {},
       limits: options.replicaLimits ?? {},

@@ -53,8 +53,8 @@ export type ReplicaClusterOptions = {
   /** Clusters with different seeds make different request ids. Default 100. */
   readonly seed?: number;
   readonly retention?: RetentionPolicy;
-  /** How far the date of a member is ahead at the moment. */
-  readonly dateAheadMs?: (member: number) => number;
+  /** How far the clock of a member is ahead at the moment. */
+  readonly clockAheadMs?: (member: number) => number;
   /** How much of that has passed while the hosts were suspended. */
   readonly suspendedMs?: () => number;
   readonly nilext?: (member: number) => boolean;
@@ -253,11 +253,11 @@ export class ReplicaCluster implements AsyncDisposable {
 
   #clockOf(id: MemberId): Clock {
     const { clock } = this;
-    const { dateAheadMs, suspendedMs } = this.#options;
-    if (dateAheadMs === undefined) return clock;
+    const { clockAheadMs, suspendedMs } = this.#options;
+    if (clockAheadMs === undefined) return clock;
     return {
       monotonicMs: () => clock.monotonicMs(),
-      wallMs: () => clock.wallMs() + dateAheadMs(Number(id)),
+      wallMs: () => clock.wallMs() + clockAheadMs(Number(id)),
       uptimeMs: () => clock.monotonicMs() + (suspendedMs?.() ?? 0),
       setTimer: (delayMs, callback) => clock.setTimer(delayMs, callback),
       defer: (callback) => clock.defer(callback),

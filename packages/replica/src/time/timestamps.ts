@@ -3,7 +3,7 @@ import { logClockOf, timestampsVersion, withTimestamp } from '@quorate/kv/intern
 import type { MonotonicMs, Proposal } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature, Timestamper } from '../driver/feature.ts';
-import { type ClusterDate, type Measurement, pingToleranceMs } from './cluster-date.ts';
+import { type ClusterClock, type Measurement, pingToleranceMs } from './cluster-clock.ts';
 
 /** While the log grows, the leader compares the clocks this often, because those of the others may be set. */
 const measureEveryMs = 1_000;
@@ -14,7 +14,7 @@ const measureEveryMs = 1_000;
  */
 export class Timestamps implements Feature, Timestamper {
   readonly #driver: Driver;
-  readonly #date: ClusterDate;
+  readonly #wallClock: ClusterClock;
   /** The cluster's clock minus this host's. */
   #skewMs = 0;
   /** This host's clock minus its monotonic clock, and its suspensions, at the last reading. */
@@ -29,10 +29,10 @@ export class Timestamps implements Feature, Timestamper {
   /** The last timestamp. The next one repeats its flags if the core has refused its command. */
   #last = { term: 0, index: 0, wallMs: 0, stepMs: 0, isFirst: false };
 
-  constructor(driver: Driver, date: ClusterDate) {
+  constructor(driver: Driver, wallClock: ClusterClock) {
     this.#driver = driver;
-    this.#date = date;
-    this.#ownMs = date.ownMs();
+    this.#wallClock = wallClock;
+    this.#ownMs = wallClock.ownMs();
   }
 
   /** Whether the cluster version has timestamps. A new leader appends nothing before it has applied a raise: see `NilextMode.decidingIndex`. */
@@ -53,7 +53,7 @@ export class Timestamps implements Feature, Timestamper {
     const wallMs = clock.wallMs();
     const ownMs = wallMs - clock.monotonicMs();
     if (Math.abs(ownMs - this.#ownMs) > pingToleranceMs) {
-      const suspendedMs = this.#date.suspendedMs();
+      const suspendedMs = this.#wallClock.suspendedMs();
       this.#skewMs -= ownMs - this.#ownMs - (suspendedMs - this.#suspendedMs);
       this.#suspendedMs = suspendedMs;
       this.#dueMs = -Infinity;
@@ -95,7 +95,7 @@ export class Timestamps implements Feature, Timestamper {
     if (this.#isAsking) return;
     this.#isAsking = true;
     this.#dueMs = Infinity;
-    const measurement = await this.#date.measure();
+    const measurement = await this.#wallClock.measure();
     this.#isAsking = false;
     this.#hasAsked = true;
     if (measurement !== null) this.#adopt(measurement);

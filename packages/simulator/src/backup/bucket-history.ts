@@ -32,7 +32,7 @@ export class Holdings {
     return this.spans.some(({ start, end }) => start.revision <= first && last <= end.revision);
   }
 
-  /** Whether a chain that began by this date overlaps with an older one, which its leader could not prove to be its own. */
+  /** Whether a chain that began by this wall-clock time overlaps with an older one, which its leader could not prove to be its own. */
   hasRivalsAt(dateMs: number): boolean {
     return this.spans.some(({ start }) =>
       this.spans.some(
@@ -74,7 +74,7 @@ function spansAmong(objects: readonly BackupObject[]): readonly Span[] {
 
 /**
  * No removal may take the newest state, or a state of the last `keptMsAt`, or the last one before them.
- * That period is negative if the members' dates, which the objects carry, are far ahead.
+ * That period is negative if the members' wall-clock times, which the objects carry, are far ahead.
  */
 export function checkRemovals(
   changes: readonly BucketChange[],

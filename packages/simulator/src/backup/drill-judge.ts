@@ -122,7 +122,7 @@ function wrongChoice(drill: Drill, target: Target, revision: number, timeline: T
 }
 
 /**
- * The first and the last revision whose dates a reader of this one must respect: those of a span that stayed in the bucket
+ * The first and the last revision whose timestamps a reader of this one must respect: those of a span that stayed in the bucket
  * during the drill, and the next write unless the backup ends there.
  */
 function reachOf({ before, after }: Drill, revision: number): readonly [number, number] {

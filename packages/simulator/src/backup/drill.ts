@@ -35,7 +35,7 @@ export type Outcome =
 export type Drill = {
   readonly task: Task;
   readonly outcome: Outcome;
-  /** The true date of its start. */
+  /** The true time of its start. */
   readonly dateMs: number;
   /** The bucket at its start and at its end. */
   readonly before: Holdings;

@@ -12,8 +12,8 @@ import { operatorHost, type SimulatedBucket } from './simulated-bucket.ts';
 import type { Timeline } from './timeline.ts';
 
 const drillMeanMs = 1500;
-/** After the run, so many dates are located, evenly spread over it. */
-const sweptDates = 30;
+/** After the run, so many wall-clock times are located, evenly spread over it. */
+const sweptTimes = 30;
 
 /** An operator who restores and verifies the backup: while the members write to it and prune it, and after the run. */
 export class Drills {
@@ -60,8 +60,8 @@ export class Drills {
     }
     const dateMs = this.#timeline.nowMs;
     const reader = openMemoryReader(ever, { nowMs: dateMs });
-    for (let step = 1; step <= sweptDates; step += 1) {
-      const wallMs = Math.floor(wallOriginMs + ((dateMs - wallOriginMs) * step) / sweptDates);
+    for (let step = 1; step <= sweptTimes; step += 1) {
+      const wallMs = Math.floor(wallOriginMs + ((dateMs - wallOriginMs) * step) / sweptTimes);
       const task = { kind: 'locate', target: { kind: 'time', wallMs } } as const;
       this.done.push({
         task,

@@ -11,7 +11,7 @@ const userChange = encodeCommand({
 
 /**
  * The times that lack a witness. A leader writes at 1 s and 5 s, changes users at 2 s and 4 s, and uploads all that. In between it
- * applies `data` at 3 s, whose upload has the mark 3.1 s and no earliest date.
+ * applies `data` at 3 s, whose upload has the mark 3.1 s and no earliest time.
  */
 function unwitnessed(data: Uint8Array | null, uploader: 'leader' | 'follower', faults: object[] = []) {
   const [lives, kernel] = [{ leader: {}, follower: {} }, { nowUs: 0 }];
@@ -25,10 +25,11 @@ function unwitnessed(data: Uint8Array | null, uploader: 'leader' | 'follower', f
     Object.assign(store, { revision, appliedIndex: index });
     timeline.observe();
     const { nowMs } = timeline;
-    const dates = index === 3 ? { wallMs: nowMs + 100, earliestMs: 0 } : { wallMs: nowMs, earliestMs: nowMs };
+    const timestamps =
+      index === 3 ? { wallMs: nowMs + 100, earliestMs: 0 } : { wallMs: nowMs, earliestMs: nowMs };
     timeline.uploadedSegment(
       { life: lives[index === 3 ? uploader : 'leader'], atUs: kernel.nowUs },
-      { entries: [{ index, term: 1, data: command }], marks: [{ index, revision, ...dates }] },
+      { entries: [{ index, term: 1, data: command }], marks: [{ index, revision, ...timestamps }] },
       previous,
     );
   }
@@ -43,7 +44,7 @@ test('a change of users without a witness leaves only the times from the change 
   );
 });
 
-test("neither a follower's upload of other entries nor a date that the leader leaves out excuses a refusal", () => {
+test("neither a follower's upload of other entries nor a wall-clock time that the leader leaves out excuses a refusal", () => {
   assert.deepEqual(unwitnessed(null, 'follower'), []);
   assert.deepEqual(unwitnessed(userChange, 'leader'), []);
 });

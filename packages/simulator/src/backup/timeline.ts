@@ -8,7 +8,7 @@ import type { BucketChange } from './simulated-bucket.ts';
 
 /** A restore by time from an older format may lack the writes of so long before it. */
 const precisionMs = 200;
-/** Dates are rounded to milliseconds. */
+/** Wall-clock times are rounded to milliseconds. */
 const toleranceMs = 2;
 
 export const slowingFaults: ReadonlySet<string> = new Set([
@@ -19,28 +19,28 @@ export const slowingFaults: ReadonlySet<string> = new Set([
   'pause',
 ]);
 
-/** When an entry or a revision first showed on any member, by the true date, and in which process if that led the entry's term. */
+/** When an entry or a revision first showed on any member, by the true time, and in which process if that led the entry's term. */
 type Origin = { readonly dateMs: number; readonly life: Life | null };
 
 type Birth = Origin & {
   readonly term: number;
   /** Null for an upload whose times a reader cannot use (FORMAT.md of the backup, "Limits"). */
   readonly uploaders: Set<Life | null>;
-  /** Below cluster version 4, another process than its maker may have dated it as late as this upload. */
+  /** Below cluster version 4, another process than its maker may have stamped it as late as this upload. */
   latestMs: number;
-  /** If an uploader has only found it in its log: the date of its mark, which says no more than that it existed by then. */
+  /** If an uploader has only found it in its log: the wall-clock time of its mark, which says no more than that it existed by then. */
   foundMs?: number;
 };
 
 /** A change of users makes no revision, but a restore must put it on the right side of a time too. */
 type UserChange = Origin & {
-  /** The latest date by which an uploader says that it existed. */
+  /** The latest time by which an uploader says that it existed. */
   readonly markedMs: number;
   /** Whether each upload was by the process that made it, and has a time that a reader can use. */
   readonly isOwnUpload: boolean;
 };
 
-/** The true dates of the revisions. They judge a restore by time from before the timestamps, while the clocks are right. */
+/** The true times of the revisions. They judge a restore by time from before the timestamps, while the clocks are right. */
 export class Timeline {
   readonly areClocksRight: boolean;
   readonly #parts: RunParts;
@@ -50,9 +50,9 @@ export class Timeline {
   readonly #origins: Origin[] = [{ dateMs: -Infinity, life: null }];
   /** Those that were uploaded, by index. */
   readonly #userChanges = new Map<number, UserChange>();
-  /** The true dates between which a member may have stood still. */
+  /** The true times between which a member may have stood still. */
   readonly #stalls: readonly (readonly [number, number])[];
-  /** The revisions with which segments end, by their dates. */
+  /** The revisions with which segments end, by their wall-clock times. */
   readonly #segmentEnds = new Map<number, number>();
 
   constructor({ clockRates, faults }: RunPlan, parts: RunParts) {
@@ -102,7 +102,7 @@ export class Timeline {
       birth.latestMs = wallOriginMs + atUs / 1000;
     }
     for (const mark of isOlderFormat ? marks : []) {
-      // A true date that the end of an earlier segment has, too, looks like one that release 0.2.0 has held back.
+      // A true time that the end of an earlier segment has, too, looks like one that release 0.2.0 has held back.
       const birth = this.#births[mark.revision];
       const isRepeated = mark.revision > (this.#segmentEnds.get(mark.wallMs) ?? Infinity);
       if (isRepeated && Math.abs(mark.wallMs - (birth?.dateMs ?? 0)) <= precisionMs)
@@ -126,7 +126,7 @@ export class Timeline {
     return at < 0 ? undefined : first + at;
   }
 
-  /** The oldest revision that may stand for a true date, and the first that is too late for it. */
+  /** The oldest revision that may stand for a true time, and the first that is too late for it. */
   around(dateMs: number): { readonly first: number; readonly last: number } {
     return {
       first: this.#revisionAt(dateMs - precisionMs - toleranceMs),
@@ -145,7 +145,7 @@ export class Timeline {
     return `revision ${revision}, the latest from ${bornMs(revision)} to ${bornMs(revision + 1)} ms`;
   }
 
-  /** Whether one leader with a right clock made and uploaded the revisions on both sides of a date, and no change of users leaves it open. */
+  /** Whether one leader with a right clock made and uploaded the revisions on both sides of a time, and no change of users leaves it open. */
   isWitnessed(dateMs: number): boolean {
     const births = this.#births.slice(
       this.#revisionAt(dateMs - precisionMs),
@@ -170,7 +170,7 @@ export class Timeline {
     return this.#stalls.some(([fromMs, toMs]) => fromMs <= dateMs && dateMs <= toMs + precisionMs);
   }
 
-  /** Whether a change of users lacks a witness, and neither its mark nor another change shows on which side of a date it is. */
+  /** Whether a change of users lacks a witness, and neither its mark nor another change shows on which side of a time it is. */
   #hasOpenUserChange(dateMs: number): boolean {
     const changes = [...this.#userChanges.values()];
     const previousMs = this.#births[this.#revisionAt(dateMs - precisionMs)]?.dateMs ?? -Infinity;

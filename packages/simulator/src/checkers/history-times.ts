@@ -7,16 +7,16 @@ import type { RunPlan } from '../plan/plan.ts';
 
 /**
  * After the first timestamp, each command has that of the millisecond in which its leader logged it, by the clock of some host.
- * Marks of time name only revisions that exist. While the clocks are right, none dates a revision before its commit or in the
+ * Marks of time name only revisions that exist. While the clocks are right, none stamps a revision before its commit or in the
  * future, and no member compacts a state within the retention, unless a quota demands it.
  */
 export class HistoryTimes implements RunObserver {
   readonly #plan: RunPlan;
   readonly #nowUs: () => number;
-  /** The true date at which the first member knew each index to be committed. */
+  /** The true time at which the first member knew each index to be committed. */
   readonly #committedMs: number[] = [];
 
-  /** The true date at which a leader appended each proposal, by term and index. */
+  /** The true time at which a leader appended each proposal, by term and index. */
   readonly #loggedMs = new Map<string, number>();
 
   constructor(plan: RunPlan, nowUs: () => number) {
@@ -82,7 +82,7 @@ export class HistoryTimes implements RunObserver {
         const fromMs = madeMs[revision];
         if (fromMs === undefined) return `marks revision ${revision}, which does not exist`;
         if (this.#areClocksRight && (dateMs < fromMs - 1 || dateMs > nowMs + 2))
-          return `of ${nowMs} dates revision ${revision} at ${dateMs}, which was committed at ${fromMs}`;
+          return `of ${nowMs} stamps revision ${revision} at ${dateMs}, which was committed at ${fromMs}`;
       }
     }
     const { retention, quotaBytes } = this.#plan;

@@ -4,7 +4,7 @@ import { type CommandBody, encodeCommand, MemoryEngine, Store, toKey } from '@qu
 import { emptiedLeaseFinders } from '@quorate/kv/internal';
 import { PutRequest } from '@quorate/protocol';
 import type { LeaseRecord } from '../workload/lease-record.ts';
-import { dateErrorMs } from './date-error.ts';
+import { clockErrorMs } from './clock-error.ts';
 import type { LeaseEnd } from './lease-ends.ts';
 import { checkLeaseKeys } from './lease-keys.ts';
 import { checkLeasesOverdue } from './lease-overdue.ts';
@@ -28,9 +28,9 @@ test('finds a lease that ends early, and a renewal after the end', () => {
   assert.equal(fast, null, 'the fastest clock counts');
 });
 
-test('a wrong date excuses only the early end of keys under a new leader', () => {
+test('a wrong clock excuses only the early end of keys under a new leader', () => {
   const isFine = (isForKeys: boolean, sinceUs: number, errorMs: number): boolean => {
-    const end = { kind: 'expired', atUs: 5 * second, leader: { sinceUs, dateErrorMs: errorMs } } as const;
+    const end = { kind: 'expired', atUs: 5 * second, leader: { sinceUs, clockErrorMs: errorMs } } as const;
     return checkLeasePromises([{ ...record([second]), isForKeys }], () => end, 1) === null;
   };
   assert(isFine(true, 2 * second, 6_000));
@@ -39,9 +39,9 @@ test('a wrong date excuses only the early end of keys under a new leader', () =>
   assert(!isFine(false, 2 * second, 6_000));
 });
 
-test('slow clocks do not lengthen a TTL that a new leader takes from the date', () => {
+test('slow clocks do not lengthen a TTL that a new leader takes from the wall-clock time', () => {
   const isFine = (isForKeys: boolean, atUs: number): boolean => {
-    const end = { kind: 'expired', atUs, leader: { sinceUs: second, dateErrorMs: 0 } } as const;
+    const end = { kind: 'expired', atUs, leader: { sinceUs: second, clockErrorMs: 0 } } as const;
     return checkLeasePromises([{ ...record([0]), isForKeys }], () => end, 0.93) === null;
   };
   assert(isFine(true, 10 * second));
@@ -49,9 +49,9 @@ test('slow clocks do not lengthen a TTL that a new leader takes from the date', 
   assert(!isFine(false, 10 * second));
 });
 
-test('one wrong date among three excuses no more than the tolerance', () => {
+test('one wrong clock among three excuses no more than the tolerance', () => {
   const errorOf = (...jumps: number[]): number =>
-    dateErrorMs(
+    clockErrorMs(
       jumps.map((ms) => ({ lowMs: Math.min(0, ms), highMs: Math.max(0, ms) })),
       jumps.length,
     );

@@ -9,7 +9,11 @@ import { LeaseDeadlines } from './lease-deadlines.ts';
 const tickMs = 100;
 const writesMax = 10;
 
-type SceneOptions = { readonly isDated?: boolean; readonly clockRate?: number; readonly faults?: Fault[] };
+type SceneOptions = {
+  readonly usesWallClock?: boolean;
+  readonly clockRate?: number;
+  readonly faults?: Fault[];
+};
 
 /** A lone voter with the lease 7 of ten seconds, which nothing ends. Each tick completes a round. */
 class Scene {
@@ -21,15 +25,15 @@ class Scene {
   #core: RaftCore = restoredCore(0, soloLog(0, []), { term: 1, commit: 1 });
   #nowMs = 0;
 
-  constructor({ isDated = false, clockRate = 1, faults = [] }: SceneOptions = {}) {
+  constructor({ usesWallClock = false, clockRate = 1, faults = [] }: SceneOptions = {}) {
     const plan = { clockRates: [clockRate], tickMs, faults, limits: { pendingProposalsMax: writesMax } };
     this.checker = new LeaseDeadlines(this.#violations.report, plan, () => this.#nowMs * 1000);
     this.checker.memberStarted(member(0), this);
     this.#store.apply([{ index: 1, term: 1, data: null }]);
     this.#step({ type: 'campaign' });
     this.write({ $case: 'raiseVersion', raiseVersion: { version: 4 } });
-    const leaseGrant = { ID: 7n, TTL: 10, forKeys: isDated };
-    this.write({ $case: 'leaseGrant', leaseGrant }, isDated ? 1_000 : undefined);
+    const leaseGrant = { ID: 7n, TTL: 10, forKeys: usesWallClock };
+    this.write({ $case: 'leaseGrant', leaseGrant }, usesWallClock ? 1_000 : undefined);
   }
 
   get store(): Store {
@@ -76,9 +80,9 @@ class Scene {
 
 const revoke: CommandBody = { $case: 'leaseRevoke', leaseRevoke: { id: 7n, expiredInTerm: 0 } };
 
-for (const isDated of [false, true]) {
-  test(`finds ${isDated ? 'the lease of a key' : 'a granted lease'} that outlasts its TTL`, () => {
-    const scene = new Scene({ isDated });
+for (const usesWallClock of [false, true]) {
+  test(`finds ${usesWallClock ? 'the lease of a key' : 'a granted lease'} that outlasts its TTL`, () => {
+    const scene = new Scene({ usesWallClock });
     assert.equal(scene.lead(10_000), null);
     assert.equal(scene.lead(1_500), 'lease-overdue');
   });
@@ -144,15 +148,15 @@ for (const [ledMs, leftMs] of [
 }
 
 test('counts the time without a leader for the lease of a key', () => {
-  const scene = new Scene({ isDated: true });
+  const scene = new Scene({ usesWallClock: true });
   scene.lead(1_000);
   scene.changeLeader(60_000);
   assert.equal(scene.lead(1_500), 'lease-overdue');
 });
 
-test('gives the lease of a key its whole TTL under the next leader once a date has jumped', () => {
+test('gives the lease of a key its whole TTL under the next leader once a clock has jumped', () => {
   const scene = new Scene({
-    isDated: true,
+    usesWallClock: true,
     faults: [{ kind: 'wall-clock-jump', atMs: 0, target: 0, byMs: -60_000 }],
   });
   scene.lead(9_000);

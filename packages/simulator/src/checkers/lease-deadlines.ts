@@ -8,11 +8,11 @@ import type { RunPlan } from '../plan/plan.ts';
 const slotMs = 100;
 /** The timers of granted leases pause when committed entries have waited so long (docs/reference/limits.md). */
 const backlogMs = 250;
-/** A member takes a larger difference between its two clocks for a jump of the date. */
+/** A member takes a larger difference between its two clocks for a jump of the clock. */
 const jumpMinMs = 1000;
 /** The rounds in which a leader confirms that it leads, and proposes, commits and applies an entry. */
 const roundsMax = 4;
-/** A new leader begins to count when it has applied its first entry, and has compared the dates. */
+/** A new leader begins to count when it has applied its first entry, and has compared the clocks. */
 const startRounds = 2;
 
 type DeadlinePlan = Pick<RunPlan, 'clockRates' | 'tickMs' | 'faults' | 'limits'>;
@@ -55,7 +55,7 @@ type Leadership = {
  * any member counts, also if it failed. As docs/reference/limits.md says:
  *
  * - A change of leaders adds to a granted lease the time without a leader, and at most half of the TTL.
- * - It adds nothing to the TTL of a key, unless a date was wrong. Then it may add the whole TTL.
+ * - It adds nothing to the TTL of a key, unless a clock was wrong. Then it may add the whole TTL.
  *
  * Faults make a leader arbitrarily slow. So the time that it gets for the end is not in milliseconds, but in the rounds that it completes
  * while it takes writes.
@@ -65,7 +65,7 @@ export class LeaseDeadlines implements RunObserver {
   readonly #nowUs: () => number;
   readonly #slowestRate: number;
   readonly #precisionMs: number;
-  readonly #datesRightUntilUs: number;
+  readonly #clocksRightUntilUs: number;
   readonly #writesMax: number;
   readonly #members = new Map<number, Member>();
   readonly #timers = new Map<bigint, Timer>();
@@ -78,10 +78,10 @@ export class LeaseDeadlines implements RunObserver {
     this.#slowestRate = Math.min(1, ...plan.clockRates);
     this.#precisionMs = slotMs + plan.tickMs;
     this.#writesMax = plan.limits.pendingProposalsMax;
-    // A member cannot tell a leap or a long drift of its monotonic clock from a jump of the date.
+    // A member cannot tell a leap or a long drift of its monotonic clock from a jump of the clock.
     const jumps = plan.faults.filter(({ kind }) => kind === 'wall-clock-jump' || kind === 'clock-leap');
     const driftedAtMs = plan.clockRates.map((rate) => jumpMinMs / Math.abs(rate - 1));
-    this.#datesRightUntilUs = Math.min(...jumps.map(({ atMs }) => atMs), ...driftedAtMs) * 1000;
+    this.#clocksRightUntilUs = Math.min(...jumps.map(({ atMs }) => atMs), ...driftedAtMs) * 1000;
   }
 
   memberStarted({ host }: MemberIdentity, member: Member): void {
@@ -132,7 +132,7 @@ export class LeaseDeadlines implements RunObserver {
   /** The new leader inherits half of the TTL if an earlier one has had the rounds to log that. */
   #begin(term: number): Leadership {
     for (const [id, timer] of this.#timers) {
-      const isLogged = timer.roundsAfterHalf >= roundsMax && !this.#isDateInDoubt(timer.lease);
+      const isLogged = timer.roundsAfterHalf >= roundsMax && !this.#isClockUncertain(timer.lease);
       const originMs = isLogged ? -timer.lease.ttlSeconds * 500 : 0;
       const roundsAfterHalf = isLogged ? roundsMax : 0;
       this.#timers.set(id, { ...timer, originMs, roundsAfterHalf, roundsAfterEnd: 0 });
@@ -154,8 +154,8 @@ export class LeaseDeadlines implements RunObserver {
     leadership.backlogSinceUs = hasBacklog ? (leadership.backlogSinceUs ?? nowUs) : null;
   }
 
-  #isDateInDoubt({ endDateMs }: Lease): boolean {
-    return endDateMs !== undefined && this.#nowUs() >= this.#datesRightUntilUs;
+  #isClockUncertain({ endDateMs }: Lease): boolean {
+    return endDateMs !== undefined && this.#nowUs() >= this.#clocksRightUntilUs;
   }
 
   #judge(leases: Iterable<Lease>, round: Round, { countedMs, rounds, term }: Leadership): void {
@@ -164,8 +164,8 @@ export class LeaseDeadlines implements RunObserver {
     for (const lease of leases) {
       const { id, ttlSeconds } = lease;
       const timer = gone.delete(id) ? this.#timers.get(id) : undefined;
-      // A put brings an emptied lease back with the time that the date leaves it.
-      if (timer === undefined || (timer.lease !== lease && this.#isDateInDoubt(lease))) {
+      // A put brings an emptied lease back with the time that the wall clock leaves it.
+      if (timer === undefined || (timer.lease !== lease && this.#isClockUncertain(lease))) {
         this.#timers.set(id, {
           lease,
           sinceUs: nowUs,
@@ -176,11 +176,12 @@ export class LeaseDeadlines implements RunObserver {
         continue;
       }
       if (rounds <= startRounds || round.mayHaveRefused) continue;
-      const isByDate = lease.endDateMs !== undefined && !this.#isDateInDoubt(lease);
+      const isByWallClock = lease.endDateMs !== undefined && !this.#isClockUncertain(lease);
       const trueMs = ((round.atUs - timer.sinceUs) / 1000) * this.#slowestRate;
       const ledMs = round.atMs - timer.originMs - this.#precisionMs;
       if (ledMs >= ttlSeconds * 500) timer.roundsAfterHalf += 1;
-      if ((isByDate ? trueMs - this.#precisionMs : ledMs) >= ttlSeconds * 1000) timer.roundsAfterEnd += 1;
+      if ((isByWallClock ? trueMs - this.#precisionMs : ledMs) >= ttlSeconds * 1000)
+        timer.roundsAfterEnd += 1;
       if (timer.roundsAfterEnd < roundsMax) continue;
       this.#report({
         property: 'lease-overdue',

@@ -4,7 +4,7 @@ import type { LeaseEnd } from './lease-ends.ts';
 
 /**
  * Checks that no lease ends early. It lasts for its TTL from the time when a successful grant or renewal was requested.
- * Fast clocks may shorten that by their rate, and wrong dates may shorten the TTL of keys if the leader changes.
+ * Fast clocks may shorten that by their rate, and wrong clocks may shorten the TTL of keys if the leader changes.
  * A lease that has ended must not be renewed.
  */
 export function checkLeasePromises(
@@ -15,11 +15,12 @@ export function checkLeasePromises(
   for (const { id, client, ttlSeconds, promisedUs, isForKeys = false, reusesId = false } of records) {
     const end = endOf(id, reusesId);
     for (const askedUs of end === null ? [] : promisedUs) {
-      const { sinceUs = 0, dateErrorMs = 0 } = end?.leader ?? {};
-      const isByDate = isForKeys && askedUs < sinceUs;
-      // The date advances at the true rate, even if all monotonic clocks are slow.
-      const rate = isByDate ? Math.max(1, fastestRate) : fastestRate;
-      const lastsUntilUs = askedUs + (ttlSeconds * 1_000_000) / rate - (isByDate ? dateErrorMs * 1000 : 0);
+      const { sinceUs = 0, clockErrorMs = 0 } = end?.leader ?? {};
+      const isByWallClock = isForKeys && askedUs < sinceUs;
+      // The wall-clock time advances at the true rate, even if all monotonic clocks are slow.
+      const rate = isByWallClock ? Math.max(1, fastestRate) : fastestRate;
+      const lastsUntilUs =
+        askedUs + (ttlSeconds * 1_000_000) / rate - (isByWallClock ? clockErrorMs * 1000 : 0);
       if (end !== null && askedUs > end.atUs) {
         return violation(
           `${client} kept lease ${id} alive at ${askedUs} us, after its end at ${end.atUs} us`,

@@ -44,7 +44,7 @@ export class Tally {
     backupRemovals: 0,
     backupChains: 0,
     backupRestores: 0,
-    backupDates: 0,
+    backupTimes: 0,
     backupRefusals: 0,
     backupDeadlines: 0,
     undos: 0,
@@ -102,7 +102,7 @@ export class Tally {
     sum.backupRemovals += figures.backup?.removals ?? 0;
     sum.backupChains += figures.backup?.chains ?? 0;
     sum.backupRestores += figures.backup?.restores ?? 0;
-    sum.backupDates += figures.backup?.dates ?? 0;
+    sum.backupTimes += figures.backup?.timestamps ?? 0;
     sum.backupRefusals += figures.backup?.refusals ?? 0;
     sum.backupDeadlines += figures.backup?.deadlines ?? 0;
     sum.undos += figures.undo?.undos ?? 0;
@@ -150,7 +150,7 @@ export class Tally {
       `${sum.jobRuns} runs of scheduled jobs, ${sum.increments} increments answered, ${sum.transactions} calls of transact resolved`,
       `${sum.httpAnswers} answers of /kv/ checked, ${sum.httpPages} further pages, ${sum.httpEvents} events; ${sum.httpResumptions} streams resumed, ${sum.httpCuts} cut within a revision`,
       `${sum.fastWrites} writes complete after one round trip`,
-      `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores, ${sum.backupDates} dates, ${sum.backupRefusals} refusals and ${sum.backupDeadlines} deadlines checked`,
+      `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores, ${sum.backupTimes} dates, ${sum.backupRefusals} refusals and ${sum.backupDeadlines} deadlines checked`,
       `${sum.undos} mistakes undone, ${sum.undosResumed} by a resumed run, ${sum.undosFromBackup} from the backup`,
       `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
       `${sum.slipRuns} runs with slips: ${sum.slipWrites} writes in ${sum.slipHistories} histories, ${sum.otherHistoryStops} stops for another history, ${sum.rollbackStops} for a rollback, ${sum.staleAlarms} alarms STALE, ${sum.slipReplacements} members replaced, ${sum.slipFaults} faults of links and disks, ${sum.slipRestores} restores`,

@@ -95,9 +95,9 @@ class Downtime {
 
   async #undergo(outage: Outage): Promise<void> {
     const { cluster, trace } = this.#parts;
-    const { kind, forMs, lateMs, dateErrorsMs } = outage;
-    const hadWrongDate = cluster.members.some(({ skew }) => skew.wallOffsetMs !== 0);
-    if (outage.areDatesWrongBefore) this.#setDates(dateErrorsMs);
+    const { kind, forMs, lateMs, clockErrorsMs } = outage;
+    const hadWrongClock = cluster.members.some(({ skew }) => skew.wallOffsetMs !== 0);
+    if (outage.areClocksWrongBefore) this.#setClocks(clockErrorsMs);
     await Promise.all(this.#probers.map(async (prober) => prober.awaitService()));
     // Some keys expire early in the outage, one soon after it, and one long after it.
     const backSeconds = Math.ceil((forMs + Math.max(...lateMs)) / 1000);
@@ -111,15 +111,15 @@ class Downtime {
     const { leader, members } = cluster;
     const hit = kind.startsWith('leader-') && leader !== null ? [leader] : members;
     const returns = await Promise.all(hit.map(async (member) => halt(this.#parts, member, kind)));
-    this.#setDates(dateErrorsMs);
+    this.#setClocks(clockErrorsMs);
     const isStopped = members.every(({ life }) => life === null);
     // Members that wake up together keep their leader, whose own clock times the keys.
     const changesLeader = (kind !== 'pause' && kind !== 'suspension') || lateMs.some((ms) => ms > 0);
     const time = {
       ...cluster.plan,
-      isAnyDateWrong: hadWrongDate || dateErrorsMs.some((errorMs) => errorMs !== 0),
+      isAnyClockWrong: hadWrongClock || clockErrorsMs.some((errorMs) => errorMs !== 0),
       stoppedMs: isStopped ? forMs : 0,
-      dateKnownMs: changesLeader ? this.#nowMs + forMs + dateUnknownMs(outage) : 0,
+      wallTimeKnownMs: changesLeader ? this.#nowMs + forMs + wallTimeUnknownMs(outage) : 0,
     };
     // The first calls are on their way when the first member comes back.
     const leadMs = this.#random.pick([0, 5, 200]);
@@ -136,11 +136,11 @@ class Downtime {
     await Promise.all(this.#probers.map(async (prober) => prober.awaitService()));
   }
 
-  #setDates(errorsMs: readonly number[]): void {
+  #setClocks(errorsMs: readonly number[]): void {
     for (const { identity, skew } of this.#parts.cluster.members) {
       const errorMs = errorsMs[identity.host] ?? 0;
       if (errorMs !== skew.wallOffsetMs)
-        this.#parts.trace.story(identity.name, `has a date that is off by ${errorMs} ms`);
+        this.#parts.trace.story(identity.name, `has a clock that is off by ${errorMs} ms`);
       skew.wallOffsetMs = errorMs;
     }
   }
@@ -154,9 +154,9 @@ class Downtime {
   }
 }
 
-/** If a date is behind, the time from the end of an outage until a majority with right dates runs. Otherwise minus infinity. */
-function dateUnknownMs({ lateMs, dateErrorsMs }: Outage): number {
-  if (dateErrorsMs.every((errorMs) => errorMs >= 0)) return -Infinity;
-  const right = lateMs.filter((_, host) => dateErrorsMs[host] === 0).sort((a, b) => a - b);
+/** If a clock is behind, the time from the end of an outage until a majority with right clocks runs. Otherwise minus infinity. */
+function wallTimeUnknownMs({ lateMs, clockErrorsMs }: Outage): number {
+  if (clockErrorsMs.every((errorMs) => errorMs >= 0)) return -Infinity;
+  const right = lateMs.filter((_, host) => clockErrorsMs[host] === 0).sort((a, b) => a - b);
   return right[Math.floor(lateMs.length / 2)] ?? Infinity;
 }

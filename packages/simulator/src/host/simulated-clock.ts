@@ -14,7 +14,7 @@ export type ClockSkew = {
   suspendedMs?: number;
 };
 
-/** The true date at the start of every run: 1 January 2026, 00:00 UTC. */
+/** The true time at the start of every run: 1 January 2026, 00:00 UTC. */
 export const wallOriginMs = 1_767_225_600_000;
 
 /** The clock of a process, with the skew of its host. */

@@ -40,8 +40,8 @@ export function drawBackup(
   };
 }
 
-/** A date that is wrong for a while, on one host or on all, and is then corrected. */
-export function drawWrongDates(
+/** A clock that is wrong for a while, on one host or on all, and is then corrected. */
+export function drawWrongClocks(
   random: RandomStream,
   { durationMs, members }: Pick<RunPlan, 'durationMs' | 'members'>,
 ): Fault[] {

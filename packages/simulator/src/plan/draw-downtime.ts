@@ -18,10 +18,10 @@ export type Outage = {
   readonly forMs: number;
   /** By host, how much later than `forMs` its member comes back. */
   readonly lateMs: readonly number[];
-  /** By host, the error of its date. A majority has none. */
-  readonly dateErrorsMs: readonly number[];
-  /** Whether the dates are wrong before the keys are written. Otherwise they change during the outage. */
-  readonly areDatesWrongBefore: boolean;
+  /** By host, the error of its wall clock. A majority has none. */
+  readonly clockErrorsMs: readonly number[];
+  /** Whether the clocks are wrong before the keys are written. Otherwise they change during the outage. */
+  readonly areClocksWrongBefore: boolean;
 };
 
 /** The outages of a cluster with keys that have a TTL, one after the other. */
@@ -47,7 +47,7 @@ function drawOutage(random: RandomStream, members: number): Outage {
     // Time is cheap only while no member runs.
     forMs: isOfLeader || kind === 'partition' ? 8000 : random.pick([12_000, 90_000, 8 * hourMs]),
     lateMs: random.shuffled(hosts).map((position) => position * gapMs),
-    dateErrorsMs: random.shuffled(errorsMs),
-    areDatesWrongBefore: random.chance(0.5),
+    clockErrorsMs: random.shuffled(errorsMs),
+    areClocksWrongBefore: random.chance(0.5),
   };
 }

@@ -29,7 +29,7 @@ import type {
   WatchPlan,
   WorkloadPlan,
 } from './plan.ts';
-import { drawWrongDates } from './draw-backup.ts';
+import { drawWrongClocks } from './draw-backup.ts';
 import { drawBalancer } from './balancer-plan.ts';
 import { drawFeatures, type FeatureChoices, withFeatures } from './draw-features.ts';
 import {
@@ -186,7 +186,7 @@ function drawFeatureFaults(
   if (choices.faults !== undefined) return [];
   return [
     ...(mode === 'nilext' ? drawModeChanges(setting, seededRandom(seed, 'plan.modes')) : []),
-    ...(choices.backup === true ? drawWrongDates(seededRandom(seed, 'plan.dates'), setting) : []),
+    ...(choices.backup === true ? drawWrongClocks(seededRandom(seed, 'plan.dates'), setting) : []),
   ];
 }
 

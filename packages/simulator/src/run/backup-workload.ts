@@ -22,8 +22,8 @@ export type BackupFigures = {
   readonly chains: number;
   /** How often a restored store was compared with the true history. */
   readonly restores: number;
-  /** How often the reader gave a state for a date, and how often it refused any task. */
-  readonly dates: number;
+  /** How often the reader gave a state for a wall-clock time, and how often it refused any task. */
+  readonly timestamps: number;
   readonly refusals: number;
   /** How often the bound on the loss was demanded. */
   readonly deadlines: number;
@@ -37,7 +37,7 @@ type Sample = {
   readonly revision: number;
 };
 
-/** A leader takes its date for right within a second and half a round trip. */
+/** A leader takes its wall-clock time for right within a second and half a round trip. */
 const unnoticedSkewMs = 1500;
 const sampleEveryMs = 250;
 /** The bound on the loss, with the periods of `drawBackup`. */
@@ -77,7 +77,7 @@ export class BackupWorkload implements Workload {
       removals: this.bucket.changes.length - created.length,
       chains: new Set(created.map(({ name }) => name.split('/')[1])).size,
       restores: found.filter(({ kind }) => kind === 'restore').length,
-      dates: found.filter((task) => task.kind !== 'verify' && task.target.kind === 'time').length,
+      timestamps: found.filter((task) => task.kind !== 'verify' && task.target.kind === 'time').length,
       refusals: done.filter(({ outcome }) => outcome.kind === 'refused').length,
       deadlines: this.#deadlines,
     };
@@ -114,7 +114,7 @@ export class BackupWorkload implements Workload {
     return this.#violation ?? checkRemovals(this.bucket.changes, keptMsAt);
   }
 
-  /** How far the date on which the voters agree may be ahead. Among three or more, one clock alone hardly moves it. */
+  /** How far the wall-clock time on which the voters agree may be ahead. Among three or more, one clock alone hardly moves it. */
   #aheadMaxMs(atMs: number): number {
     const { faults, members, spares } = this.#run;
     const jumps = faults.map((fault) =>

@@ -60,10 +60,10 @@ function backedUpPlan(
 }
 
 /**
- * The date of a lone member jumps ahead while it restarts. Its backup then looks like that of a member that was stopped for so
- * long, and the dates in between give the state at the jump.
+ * The clock of a lone member jumps ahead while it restarts. Its backup then looks like that of a member that was stopped for so
+ * long, and the wall-clock times in between give the state at the jump.
  */
-const dateSkippedInRestart: Scenario = {
+const timeSkippedInRestart: Scenario = {
   name: 'date-skipped-in-restart',
   plan: (seed) =>
     backedUpPlan(seed, 1, {}, [
@@ -74,10 +74,10 @@ const dateSkippedInRestart: Scenario = {
 };
 
 /**
- * A lone member is stopped, and its date is set back by as long as that lasts, so no object contradicts it. The date is corrected
+ * A lone member is stopped, and its clock is set back by as long as that lasts, so no object contradicts it. The clock is corrected
  * during the next restart. The backup then shows the long stop after the writes in between, and not before them.
  */
-const dateCorrectedInRestart: Scenario = {
+const clockCorrectedInRestart: Scenario = {
   name: 'date-corrected-in-restart',
   plan: (seed) =>
     backedUpPlan(seed, 1, {}, [
@@ -89,8 +89,8 @@ const dateCorrectedInRestart: Scenario = {
   signs: [/^ +7\.\d+ s +n1 +creates \S+\/segments\/\d+-r\d+-20260101T000002/],
 };
 
-/** A member that runs through a jump has seen both dates, so a restore must refuse those in between. */
-const dateSkippedInService: Scenario = {
+/** A member that runs through a jump has seen both wall-clock times, so a restore must refuse those in between. */
+const timeSkippedInService: Scenario = {
   name: 'date-skipped-in-service',
   plan: (seed) => backedUpPlan(seed, 1, {}, [{ atMs: 2400, kind: 'wall-clock-jump', target: 0, byMs: 5000 }]),
   signs: [/n1 +creates \S+\/segments\/\d+-r\d+-20260101T00001[23]/],
@@ -98,9 +98,9 @@ const dateSkippedInService: Scenario = {
 
 /**
  * Below cluster version 4, a member misses two terms while the bucket is down, catches up, and then uploads what it has missed. It
- * dates the writes of the second term by when it applied them. A refusal of their time offers only states before them.
+ * stamps the writes of the second term by when it applied them. A refusal of their time offers only states before them.
  */
-const lateDatesInOlderFormat: Scenario = {
+const lateTimesInOlderFormat: Scenario = {
   name: 'late-dates-in-older-format',
   plan: (seed) =>
     backedUpPlan(
@@ -121,10 +121,10 @@ const lateDatesInOlderFormat: Scenario = {
 };
 
 /**
- * Dates go wrong and are corrected, on one host or on all, while members stop, are cut off and miss the bucket. Few ordinary
+ * Clocks go wrong and are corrected, on one host or on all, while members stop, are cut off and miss the bucket. Few ordinary
  * seeds have all of that at once, and they cost several times as much.
  */
-const wrongDatesInBackup: Scenario = {
+const wrongClocksInBackup: Scenario = {
   name: 'wrong-dates-in-backup',
   plan(seed) {
     const random = seededRandom(seed, 'plan.wrong-dates');
@@ -165,9 +165,9 @@ function drawStop(random: RandomStream, atMs: number, members: number): Fault {
 }
 
 export const backupScenarios: readonly Scenario[] = [
-  dateSkippedInRestart,
-  dateCorrectedInRestart,
-  dateSkippedInService,
-  lateDatesInOlderFormat,
-  wrongDatesInBackup,
+  timeSkippedInRestart,
+  clockCorrectedInRestart,
+  timeSkippedInService,
+  lateTimesInOlderFormat,
+  wrongClocksInBackup,
 ];

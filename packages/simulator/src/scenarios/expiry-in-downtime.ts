@@ -12,8 +12,8 @@ function outagePlan(seed: number, outage: Outage): RunPlan {
 }
 
 /**
- * A power cut lasts for a night, and one host loses its date. It forms a majority with the second, and the two cannot tell which
- * date is right. The night must count as soon as the third is up.
+ * A power cut lasts for a night, and one host loses its wall-clock time. It forms a majority with the second, and the two cannot tell which
+ * clock is right. The night must count as soon as the third is up.
  */
 const slowClockAfterDowntime: Scenario = {
   name: 'slow-clock-after-downtime',
@@ -22,13 +22,13 @@ const slowClockAfterDowntime: Scenario = {
       kind: 'power-loss',
       forMs: 8 * hourMs,
       lateMs: [0, 0, 3000],
-      dateErrorsMs: [-8760 * hourMs, 0, 0],
-      areDatesWrongBefore: false,
+      clockErrorsMs: [-8760 * hourMs, 0, 0],
+      areClocksWrongBefore: false,
     }),
-  signs: [/n1 +has a date that is off/, /t3 .* misses t3\/\d/],
+  signs: [/n1 +has a clock that is off/, /t3 .* misses t3\/\d/],
 };
 
-/** The same with a date that is ahead, which must end no key early. */
+/** The same with a clock that is ahead, which must end no key early. */
 const fastClockAfterDowntime: Scenario = {
   name: 'fast-clock-after-downtime',
   plan: (seed) =>
@@ -36,18 +36,18 @@ const fastClockAfterDowntime: Scenario = {
       kind: 'power-loss',
       forMs: 8 * hourMs,
       lateMs: [0, 0, 3000],
-      dateErrorsMs: [8760 * hourMs, 0, 0],
-      areDatesWrongBefore: false,
+      clockErrorsMs: [8760 * hourMs, 0, 0],
+      areClocksWrongBefore: false,
     }),
-  signs: [/n1 +has a date that is off/, /t1 .* finds t1\/4/],
+  signs: [/n1 +has a clock that is off/, /t1 .* finds t1\/4/],
 };
 
 /** A program with an embedded member blocks. Its first call afterwards must not see a key that has expired meanwhile. */
 const expiryInPause: Scenario = {
   name: 'expiry-in-pause',
   plan: (seed) => {
-    const pause = { kind: 'pause', forMs: 12_000, lateMs: [0], dateErrorsMs: [0] } as const;
-    const outage = { ...pause, areDatesWrongBefore: false };
+    const pause = { kind: 'pause', forMs: 12_000, lateMs: [0], clockErrorsMs: [0] } as const;
+    const outage = { ...pause, areClocksWrongBefore: false };
     // Each pause has one first call, and some kinds of calls take longer than the deletion.
     return { ...outagePlan(seed, outage), downtime: { outages: [outage, outage, outage, outage] } };
   },

@@ -61,7 +61,7 @@ async function moveKey(
   ttlSeconds: number,
   promisedUs: number[],
 ): Promise<void> {
-  // From now on the date alone says what is left of the time so far, and the plan may set the date. Renewals promise anew.
+  // From now on the wall-clock time alone says what is left of the time so far, and the plan may set the wall clock. Renewals promise anew.
   promisedUs.length = 0;
   await (random.chance(0.5) ? client.delete(key) : client.put(key, 'v'));
   await process.sleep(ttlSeconds * 1000 * random.pick([0, 0, 0.5, 1.2]));

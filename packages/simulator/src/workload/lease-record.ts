@@ -3,7 +3,7 @@ export type LeaseRecord = {
   readonly id: bigint;
   readonly client: string;
   readonly ttlSeconds: number;
-  /** Whether it is the time to live of keys, which a new leader judges by the date. */
+  /** Whether it is the time to live of keys, which a new leader judges by the wall clock. */
   readonly isForKeys?: boolean;
   /** Whether an earlier lease had its id. No later one has. */
   readonly reusesId?: boolean;

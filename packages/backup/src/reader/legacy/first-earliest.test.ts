@@ -16,16 +16,16 @@ async function revisionIn(...uploads: Upload[]): Promise<number> {
   const names: string[] = [];
   let [id, index, link] = [{ clusterId: 1n, chain: '' }, 5, 0];
   const first: Upload = { wallMs: 1000, beginsChain: true };
-  for (const { isDamaged, beginsChain, ...dates } of [first, ...uploads]) {
+  for (const { isDamaged, beginsChain, ...timestamps } of [first, ...uploads]) {
     if (beginsChain) {
-      [id, link] = [{ ...id, chain: newChainName(dates.wallMs, 0) }, 0];
-      names.push(objectName({ ...id, ...dates, kind: 'snapshot', index, revision: index, link }));
+      [id, link] = [{ ...id, chain: newChainName(timestamps.wallMs, 0) }, 0];
+      names.push(objectName({ ...id, ...timestamps, kind: 'snapshot', index, revision: index, link }));
       continue;
     }
     index += 1;
     const { object, bytes } = encodeSegment(id, link, {
       entries: [{ index, term: 2, data: null }],
-      marks: [{ index, revision: index, ...dates }],
+      marks: [{ index, revision: index, ...timestamps }],
     });
     const name = objectName(object);
     await bucket.create(name, isDamaged ? bytes.subarray(1) : sealer.seal(name, bytes));
@@ -45,7 +45,7 @@ const early: Upload = { earliestMs: 3000, wallMs: 13_000 };
 const late: Upload = { earliestMs: 5000, wallMs: 15_000 };
 const refusal = /clocks .* disagree\. Choose a state/;
 
-test('a date of the older format is doubted if a write after it may be before the time', async () => {
+test('a timestamp of the older format is uncertain if a write after it may be before the time', async () => {
   for (const count of [1, 2, 3, 20]) {
     await assert.rejects(revisionIn(...older(count), early, late), refusal);
     await assert.rejects(revisionIn(...older(count), found, found, early, late), refusal);
@@ -54,18 +54,18 @@ test('a date of the older format is doubted if a write after it may be before th
   }
 });
 
-test('the write that puts a date in doubt may be in the next chain', async () => {
+test('the write that makes a timestamp uncertain may be in the next chain', async () => {
   await assert.rejects(revisionIn({ wallMs: 10_000 }, newChain, early, late), refusal);
   assert.equal(await revisionIn({ wallMs: 10_000 }, newChain, late), 5);
 });
 
-test('the first date of a chain is doubted even if its first segment has no earliest date', async () => {
+test('the first timestamp of a chain is uncertain even if its first segment has no earliest time', async () => {
   await assert.rejects(revisionIn(newChain, ...older(1), early), refusal);
   await assert.rejects(revisionIn(newChain, found, early), refusal);
   assert.equal(await revisionIn(newChain, found, late), 5);
 });
 
-test('no revision is offered before a late date of the older format', async () => {
+test('no revision is offered before a late timestamp of the older format', async () => {
   await assert.rejects(revisionIn({ earliestMs: 0, wallMs: 10_000 }, ...older(2), early, late), refusal);
 });
 

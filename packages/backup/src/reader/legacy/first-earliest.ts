@@ -1,16 +1,16 @@
 import { BackupError } from '../../format/backup-error.ts';
 import type { SegmentObject } from '../../format/object-name.ts';
-import type { SegmentMark } from '../../format/segment.ts';
+import type { SegmentTimeMark } from '../../format/segment.ts';
 import { type BackupSource, fetchSegment } from '../chain-reader.ts';
 
 /**
- * The first mark of `segments` whose earliest date is known, or null. Segments of the older format have none. They come first
+ * The first mark of `segments` whose earliest time is known, or null. Segments of the older format have none. They come first
  * and may be many, so a binary search skips them. A segment that cannot be read hides those after it.
  */
 export async function firstMarkWithEarliest(
   source: BackupSource,
   segments: readonly SegmentObject[],
-): Promise<Required<SegmentMark> | null> {
+): Promise<Required<SegmentTimeMark> | null> {
   let [low, high] = [0, segments.length];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
@@ -30,7 +30,7 @@ export async function firstMarkWithEarliest(
 async function readableMarks(
   source: BackupSource,
   object: SegmentObject,
-): Promise<readonly SegmentMark[] | null> {
+): Promise<readonly SegmentTimeMark[] | null> {
   try {
     return (await fetchSegment(source, object)).marks;
   } catch (error) {

@@ -7,14 +7,14 @@ import { createSealer } from '../../node/sealer.ts';
 import { MemoryBucket } from '../../testing/memory-bucket.ts';
 import { BackupReader } from '../backup-reader.ts';
 
-/** The revision at a time. The backup begins with revision 5 at 1 s. Each segment has the older format, and a write for each date. */
+/** The revision at a time. The backup begins with revision 5 at 1 s. Each segment has the older format, and a write for each timestamp. */
 async function revisionAt(wallMs: number, ...segments: (readonly number[])[]): Promise<number> {
   const [bucket, sealer] = [new MemoryBucket(), createSealer(null)];
   const id = { clusterId: 1n, chain: newChainName(1000, 0) };
   let [index, link] = [5, 0];
   const names = [objectName({ ...id, kind: 'snapshot', index, revision: index, wallMs: 1000, link })];
-  for (const dates of segments) {
-    const marks = dates.map((dateMs, at) => ({
+  for (const timestamps of segments) {
+    const marks = timestamps.map((dateMs, at) => ({
       index: index + at + 1,
       revision: index + at + 1,
       wallMs: dateMs,
@@ -33,7 +33,7 @@ async function revisionAt(wallMs: number, ...segments: (readonly number[])[]): P
 
 const refusal = /clocks .* disagree\. Choose a state/;
 
-test('a step back that no name shows puts the dates before it in doubt', async () => {
+test('a step back that no name shows makes the timestamps before it uncertain', async () => {
   for (const endMs of [7400, 9000]) {
     for (const wallMs of [4000, 7000]) {
       await assert.rejects(revisionAt(wallMs, [7300], [7400], [5000, endMs]), refusal);
@@ -41,11 +41,11 @@ test('a step back that no name shows puts the dates before it in doubt', async (
   }
 });
 
-test('a step back is found after late dates that stretch over seconds', async () => {
+test('a step back is found after late timestamps that stretch over seconds', async () => {
   await assert.rejects(revisionAt(7000, [8000], [10_000], [12_000], [6000, 13_000]), refusal);
 });
 
-test('a time is restored if the dates after it are in order, or go back to a later one', async () => {
+test('a time is restored if the timestamps after it are in order, or go back to a later one', async () => {
   assert.equal(await revisionAt(4000, [7300], [7400], [7450, 9000]), 5);
   assert.equal(await revisionAt(4000, [5000], [9000], [6000, 9500]), 5);
 });

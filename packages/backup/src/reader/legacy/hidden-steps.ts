@@ -6,11 +6,11 @@ import type { ReadSegment } from '../chain-reader.ts';
 const readSegmentsMax = 64;
 
 /**
- * Those of `segments` that begin with a step back of the date. In the older format, the later marks of a segment may make up for
+ * Those of `segments` that begin with a step back of the clock. In the older format, the later marks of a segment may make up for
  * the step, so that its name does not show it.
  *
- * The segments follow a time, and the object before them is `pauseMs` before it. Writes that were dated late can only have been
- * made in that pause, so the search covers as long a stretch of their dates.
+ * The segments follow a time, and the object before them is `pauseMs` before it. Writes that were stamped late can only have been
+ * made in that pause, so the search covers as long a stretch of their timestamps.
  */
 export async function hiddenStepsBack(
   segments: readonly SegmentObject[],

@@ -1,36 +1,36 @@
 import type { StoreEntry } from '@quorate/kv';
 import type { TimeMark } from '@quorate/protocol';
-import { clockToleranceMs, type Mark } from '../../format/object-name.ts';
+import { clockToleranceMs, type LogTimeMark } from '../../format/object-name.ts';
 import { decodeEntry } from '../../format/segment.ts';
 
 /** The state of a time may lack the writes of so many milliseconds before it. */
 export const precisionMs = 200;
 
-/** What the `markTimes` commands after a mark say about one time. Each says that a revision was the latest at a date. */
+/** What the `markTimes` commands after a mark say about one time. Each says that a revision was the latest at a given time. */
 export class LoggedTimes {
   /**
-   * False if the dates go back, or are later than the entries that hold them. A small contradiction counts too: downtime may hide
-   * most of a clock's error, and a logged date does not show whether its leader doubted it.
+   * False if the timestamps go back, or are later than the entries that hold them. A small contradiction counts too: downtime may hide
+   * most of a clock's error, and a logged timestamp does not show whether its leader was certain of it.
    */
   isInOrder = true;
-  readonly #from: Mark;
+  readonly #from: LogTimeMark;
   readonly #wallMs: number;
   #before: TimeMark;
-  /** Only a logged mark shows that its revision was still the latest at its date. An uploader may have applied it late. */
+  /** Only a logged mark shows that its revision was still the latest at its timestamp. An uploader may have applied it late. */
   #isBeforeLogged = false;
   #after: TimeMark | null = null;
   #last: TimeMark;
-  /** Changes of users make no revision, and so have no date. Each is between two marked revisions, of which this has the first. */
+  /** Changes of users make no revision, and so have no timestamp. Each is between two marked revisions, of which this has the first. */
   readonly #userChanges = new Map<number, number>();
 
-  constructor(from: Mark, wallMs: number) {
+  constructor(from: LogTimeMark, wallMs: number) {
     this.#from = from;
     this.#wallMs = wallMs;
     this.#before = { revision: from.revision, dateMs: from.wallMs };
     this.#last = this.#before;
   }
 
-  /** The first date after the time, or 0. */
+  /** The first timestamp after the time, or 0. */
   get nextMs(): number {
     return this.#after?.dateMs ?? 0;
   }
@@ -60,7 +60,7 @@ export class LoggedTimes {
   #add(mark: TimeMark, appliedMs: number): void {
     const isNews = mark.revision > this.#from.revision || mark.dateMs > this.#from.wallMs;
     if (!isNews || mark.revision < this.#last.revision) return;
-    // The date at which the search begins is an uploader's, which may have applied that revision late.
+    // The time at which the search begins is an uploader's, which may have applied that revision late.
     const toleranceMs = this.#isBeforeLogged || this.#after !== null ? precisionMs : clockToleranceMs;
     this.isInOrder &&=
       mark.dateMs + toleranceMs >= this.#last.dateMs && mark.dateMs <= appliedMs + precisionMs;

@@ -59,20 +59,20 @@ test('a late upload has the state of a time if no write is missing, or a later t
   assert.equal(await locate(7, [logged, { revision: 7, dateMs: 4500 }], next), 7);
 });
 
-test('logged times are doubted even if downtime hides most of the error of their clock', async () => {
+test('logged times are uncertain even if downtime hides most of the error of their clock', async () => {
   const at = (revision: number, dateMs: number): TimeMark => ({ revision, dateMs });
   const refusal = /clocks .* disagree\. Choose a state/;
-  // A clock that was ahead has logged a date after the upload, or after the date of a later revision.
+  // A clock that was ahead has logged a timestamp after the upload, or after the timestamp of a later revision.
   await assert.rejects(locate(9, [logged, at(8, 6250)]), refusal);
   await assert.rejects(locate(9, [logged, at(7, 6250)]), refusal);
   await assert.rejects(locate(9, [logged, at(7, 4900), at(9, 4100)]), refusal);
-  // A clock that was behind has logged a date before that of an earlier revision.
+  // A clock that was behind has logged a timestamp before that of an earlier revision.
   await assert.rejects(locate(9, [logged, at(9, 1500)]), refusal);
   assert.equal(await locate(9, [logged, at(7, 5200), at(9, 5000)]), 7);
   assert.equal(await locate(9, [at(7, 500), at(7, 4500)]), 7);
 });
 
-test('a chain lasts until the next one begins, unless that date is in doubt', async () => {
+test('a chain lasts until the next one begins, unless that timestamp is uncertain', async () => {
   const continued = (startMs: number, earliestMs: number, wallMs: number) => {
     const segment = encodeSegment(next, 0, {
       entries: [{ index: 21, term: 2, data: null }],
@@ -108,9 +108,9 @@ test('in the older format, what a restarted member has found may fill several se
   await assert.rejects(revisionIn([first, second], []), /sides are revision 5, .* and revision 8, /);
 });
 
-/** A segment of one entry for each mark, from `index` on. Each has its revision, its earliest date and its time. */
-function segmentOf(id: typeof chain, link: number, index: number, ...dates: [number, number, number][]) {
-  const marks = dates.map(([revision, earliestMs, wallMs], at) => ({
+/** A segment of one entry for each mark, from `index` on. Each has its revision, its earliest time and its time. */
+function segmentOf(id: typeof chain, link: number, index: number, ...timestamps: [number, number, number][]) {
+  const marks = timestamps.map(([revision, earliestMs, wallMs], at) => ({
     index: index + at,
     revision,
     earliestMs,
@@ -120,21 +120,21 @@ function segmentOf(id: typeof chain, link: number, index: number, ...dates: [num
   return encodeSegment(id, link, { entries, marks });
 }
 
-test('a time is refused if writes with doubted dates may be before it', async () => {
+test('a time is refused if writes with uncertain timestamps may be before it', async () => {
   const ahead = segmentOf(chain, 0, 6, [6, 0, 20_000]);
   const back = segmentOf(chain, ahead.object.link, 7, [7, 0, 3000], [8, 3500, 20_000], [9, 4500, 20_100]);
   await assert.rejects(revisionIn([ahead, back], []), /clocks .* disagree\. Choose a state/);
 });
 
-test('a refusal offers nothing before a later chain that began with a doubted date', async () => {
-  const doubted = segmentOf(chain, 0, 6, [6, 2000, 8000]);
+test('a refusal offers nothing before a later chain that began with an uncertain timestamp', async () => {
+  const uncertain = segmentOf(chain, 0, 6, [6, 2000, 8000]);
   const later = segmentOf(next, 0, 21, [13, 3000, 9100], [14, 3900, 9900], [15, 4100, 10_100]);
   const sides = new RegExp(`sides are revision 5, .* revision 14, with --chain ${next.chain} --index 22`);
-  await assert.rejects(revisionIn([doubted, later], [next]), /clocks .* disagree\. Choose a state/);
+  await assert.rejects(revisionIn([uncertain, later], [next]), /clocks .* disagree\. Choose a state/);
   await assert.rejects(revisionIn([segmentOf(chain, 0, 6, [6, 0, 8000]), later], [next]), sides);
 });
 
-test('logged times do not end the search if the next chain began with a doubted date', async () => {
+test('logged times do not end the search if the next chain began with an uncertain timestamp', async () => {
   const data = encodeCommand({
     requestId: undefined,
     body: { $case: 'markTimes', markTimes: { marks: [logged] } },
@@ -149,13 +149,13 @@ test('logged times do not end the search if the next chain began with a doubted 
   await assert.rejects(continued(3000), /clocks .* disagree\. Choose a state/);
 });
 
-test('a time is refused if an earlier state is dated after it', async () => {
+test('a time is refused if an earlier state is stamped later than it', async () => {
   const behind = segmentOf(next, 0, 21, [13, 2000, 2000]);
   await assert.rejects(revisionIn(behind, [next]), /clocks .* disagree\. Choose a state/);
   await assert.rejects(revisionIn(behind, [], next), /clocks .* disagree\. Choose a state/);
 });
 
-test('a time is refused if the dates go back later, and the writes around that may be before it', async () => {
+test('a time is refused if the timestamps go back later, and the writes around that may be before it', async () => {
   const corrected = (earliestMs: number, foundMs: number) => {
     const ahead = segmentOf(chain, 0, 6, [6, 4500, 4500], [7, earliestMs, 9000]);
     return revisionIn([ahead, segmentOf(chain, ahead.object.link, 8, [8, 0, foundMs], [9, 6000, 6000])], []);

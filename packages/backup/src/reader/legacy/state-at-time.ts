@@ -6,10 +6,10 @@ import type { Chain } from '../../format/catalog.ts';
 import {
   type BackupObject,
   clockToleranceMs,
-  type Mark,
+  type LogTimeMark,
   type SegmentObject,
 } from '../../format/object-name.ts';
-import type { SegmentMark } from '../../format/segment.ts';
+import type { SegmentTimeMark } from '../../format/segment.ts';
 import { type BackupSource, fetchSegment, type ReadSegment, segmentsBetween } from '../chain-reader.ts';
 import { type ChainSpan, spansAfter, spansAround, stateAfterGap } from '../choose-span.ts';
 import { firstMarkWithEarliest } from './first-earliest.ts';
@@ -17,15 +17,15 @@ import { hiddenStepsBack } from './hidden-steps.ts';
 import { LoggedTimes, precisionMs } from './logged-times.ts';
 
 /** The state had `revision` at `wallMs`. `index` is null if no mark has that revision. */
-export type TimedState = Omit<Mark, 'index'> & { readonly index: number | null };
+export type TimedState = Omit<LogTimeMark, 'index'> & { readonly index: number | null };
 
 /** A mark with the entries since the one before it. */
-type Step = Required<SegmentMark> & {
+type Step = Required<SegmentTimeMark> & {
   readonly entries: readonly StoreEntry[];
   readonly segment: ReadSegment;
 };
 
-/** A date that is later than the reader's by more than this is from a wrong clock. */
+/** A timestamp that is later than the reader's by more than this is from a wrong clock. */
 const futureToleranceMs = 5_000;
 
 /** Finds the state that a span of `chains` had at a time (FORMAT.md, "Times of older formats"). Rejects with a BackupError `moment` rather than guess. */
@@ -66,8 +66,8 @@ class TimeSearch {
     if (await this.#seemsTooEarly(before)) throw this.#clocksDisagree();
     for await (const step of this.#stepsAfter(before)) {
       if (step.earliestMs > this.#wallMs - precisionMs) {
-        const doubted = this.#lastDoubtedFrom(step) ?? (await this.#stepBackOver(step, hidden));
-        if (doubted !== undefined) throw this.#clocksDisagree();
+        const uncertain = this.#lastUncertainFrom(step) ?? (await this.#stepBackOver(step, hidden));
+        if (uncertain !== undefined) throw this.#clocksDisagree();
         return before;
       }
       const hasChange =
@@ -82,17 +82,17 @@ class TimeSearch {
   }
 
   /** A span lasts until the one that continues it begins. But that one may be named by a clock that was ahead. */
-  async #expectNextSpanLater(before: Mark): Promise<void> {
+  async #expectNextSpanLater(before: LogTimeMark): Promise<void> {
     const next = spansAfter(this.#chains, this.#place).find(({ end }) => end.revision > before.revision);
     if (next?.start.revision !== before.revision) return;
     const { start, end } = next;
     const segments = segmentsBetween(next.segments, start.index, end);
-    const isDoubted =
+    const isUncertain =
       start.wallMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs ||
       segments.some(({ wallMs }) => wallMs + clockToleranceMs < start.wallMs) ||
       (segments[0] !== undefined && (await this.#mayBeginBefore(segments[0]))) ||
       (await this.#earlyMarkAfter(start)) !== null;
-    if (isDoubted) throw this.#clocksDisagree();
+    if (isUncertain) throw this.#clocksDisagree();
   }
 
   async #mayBeginBefore(object: SegmentObject): Promise<boolean> {
@@ -106,8 +106,8 @@ class TimeSearch {
     }
   }
 
-  /** The first mark after `from` that has an earliest date, also in a later span, if it may be before the time. Otherwise null. */
-  async #earlyMarkAfter(from: Mark): Promise<Required<SegmentMark> | null> {
+  /** The first mark after `from` that has an earliest time, also in a later span, if it may be before the time. Otherwise null. */
+  async #earlyMarkAfter(from: LogTimeMark): Promise<Required<SegmentTimeMark> | null> {
     const later = this.#searches()
       .flatMap((search) => search.#segments)
       .filter(({ firstIndex }) => firstIndex > from.index);
@@ -116,18 +116,18 @@ class TimeSearch {
   }
 
   /** A span that ends with entries that were applied late may have ended before the time, whatever its name says. */
-  #afterGap(): Mark | undefined {
+  #afterGap(): LogTimeMark | undefined {
     return stateAfterGap(this.#chains, this.#place);
   }
 
   /** `named` is the last object whose name is not after the time, and `later` are the segments after it. */
   async #lastMarkBefore(
-    named: Mark,
+    named: LogTimeMark,
     later: readonly SegmentObject[],
     hidden: ReadonlySet<SegmentObject>,
-  ): Promise<Mark> {
-    const isBefore = (mark: Mark): boolean => mark.wallMs <= this.#wallMs;
-    // A segment that ends too late may begin in time if it is the next one, or if the date has gone back before it.
+  ): Promise<LogTimeMark> {
+    const isBefore = (mark: LogTimeMark): boolean => mark.wallMs <= this.#wallMs;
+    // A segment that ends too late may begin in time if it is the next one, or if the timestamp has gone back before it.
     const candidates = later.filter(
       (object, at) => hidden.has(object) || object.wallMs < (later[at - 1]?.wallMs ?? Infinity),
     );
@@ -149,13 +149,13 @@ class TimeSearch {
 
   /**
    * The newest state that the time may mean, which is at least `from`. Only an entry that is known to be later ends the search,
-   * and that may be in another span: the date of a snapshot does not show whether its writer doubted it.
+   * and that may be in another span: the timestamp of a snapshot does not show whether its writer was certain of it.
    */
-  async #lastCandidate(from: Mark): Promise<Mark> {
+  async #lastCandidate(from: LogTimeMark): Promise<LogTimeMark> {
     const searches = this.#searches();
     let last = searches
       .flatMap((search) => search.#objects)
-      .reduce((a: Mark, b) => (b.index > a.index && b.wallMs <= this.#wallMs ? b : a), from);
+      .reduce((a: LogTimeMark, b) => (b.index > a.index && b.wallMs <= this.#wallMs ? b : a), from);
     for (const search of searches) {
       const { start, end } = search.#place.span;
       if (end.index <= last.index) continue;
@@ -166,8 +166,8 @@ class TimeSearch {
   }
 
   /** The last state of this span before an entry that is known to be later than the time. */
-  async #reachFrom(from: Mark): Promise<Mark> {
-    let last: Mark & { readonly chain?: string } = from;
+  async #reachFrom(from: LogTimeMark): Promise<LogTimeMark> {
+    let last: LogTimeMark & { readonly chain?: string } = from;
     let firstMs: number | undefined;
     try {
       for await (const step of this.#stepsAfter(from)) {
@@ -184,12 +184,12 @@ class TimeSearch {
     return last;
   }
 
-  /** Whether an earlier entry is known to have a later date. */
-  async #seemsTooEarly(mark: Mark): Promise<boolean> {
+  /** Whether an earlier entry is known to have a later timestamp. */
+  async #seemsTooEarly(mark: LogTimeMark): Promise<boolean> {
     const limitMs = mark.wallMs + clockToleranceMs;
     const earlier = this.#objects.filter(({ index }) => index < mark.index);
     const isLater = (at: number): boolean => (earlier[at]?.wallMs ?? 0) > limitMs;
-    // Of a run of later dates, both ends are read: their writer may have doubted its clock.
+    // Of a run of later timestamps, both ends are read: their writer may have distrusted its clock.
     for (const object of earlier.filter((_, at) => isLater(at) && !(isLater(at - 1) && isLater(at + 1)))) {
       if (object.kind === 'snapshot') return true;
       const { earliestMs = 0 } = (await this.#fetch(object)).marks.at(-1) ?? {};
@@ -200,8 +200,8 @@ class TimeSearch {
     return lacksEarliest(await this.#fetch(own));
   }
 
-  /** If the reader's clock or a later entry contradicts the date of `step`: how far the state at the time may reach. */
-  #lastDoubtedFrom(step: Step): Mark | undefined {
+  /** If the reader's clock or a later entry contradicts the timestamp of `step`: how far the state at the time may reach. */
+  #lastUncertainFrom(step: Step): LogTimeMark | undefined {
     const later = this.#segments.filter(({ index }) => index > step.segment.object.index);
     const isFuture = step.earliestMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs;
     return (
@@ -212,11 +212,11 @@ class TimeSearch {
   }
 
   /**
-   * The first segment with which the dates go back, if entries on either side of that may precede `step`. Their dates count
+   * The first segment with which the timestamps go back, if entries on either side of that may precede `step`. Their timestamps count
    * without a tolerance, because one of two clocks is known to be wrong.
    */
-  async #stepBackOver(step: Step, hidden: ReadonlySet<SegmentObject>): Promise<Mark | undefined> {
-    const isEarly = ({ earliestMs = 0 }: Partial<SegmentMark> = {}): boolean =>
+  async #stepBackOver(step: Step, hidden: ReadonlySet<SegmentObject>): Promise<LogTimeMark | undefined> {
+    const isEarly = ({ earliestMs = 0 }: Partial<SegmentTimeMark> = {}): boolean =>
       earliestMs > 0 && earliestMs <= this.#wallMs - precisionMs;
     for (const [at, object] of this.#segments.entries()) {
       const previous = this.#segments[at - 1];
@@ -230,10 +230,10 @@ class TimeSearch {
   }
 
   /** The uploader does not know on which side of the time the entries after `before` lie. The cluster's log may. */
-  async #byLoggedTimes(before: Mark): Promise<TimedState> {
+  async #byLoggedTimes(before: LogTimeMark): Promise<TimedState> {
     const times = new LoggedTimes(before, this.#wallMs);
-    const open: Mark[] = [before];
-    let isClockDoubted = false;
+    const open: LogTimeMark[] = [before];
+    let isClockUncertain = false;
     let after: Step | null = null;
     for await (const step of this.#stepsAfter(before)) {
       const { index, revision, wallMs, earliestMs, segment } = step;
@@ -243,12 +243,12 @@ class TimeSearch {
       times.read(step.entries, wallMs, after === null);
       if (after !== null) continue;
       open.push({ index, revision, wallMs });
-      isClockDoubted ||= earliestMs > 0;
+      isClockUncertain ||= earliestMs > 0;
     }
     const isOpenEnded = after === null && times.nextMs === 0;
     const last = (isOpenEnded ? this.#afterGap() : undefined) ?? open.at(-1) ?? before;
     const isFuture = times.nextMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs;
-    if (isClockDoubted || isFuture || !times.isInOrder) throw this.#clocksDisagree();
+    if (isClockUncertain || isFuture || !times.isInOrder) throw this.#clocksDisagree();
     const { revision, wallMs, highest, isKnown } = times.conclude(last.revision);
     if (isKnown) {
       if (isOpenEnded) await this.#expectNextSpanLater(last);
@@ -261,8 +261,8 @@ class TimeSearch {
     throw this.#unrecorded(sides);
   }
 
-  /** Whether a later object is dated in the reader's future, or before the one that it follows. */
-  #hasWrongNameAfter(mark: Mark): boolean {
+  /** Whether a later object is stamped in the reader's future, or before the one that it follows. */
+  #hasWrongNameAfter(mark: LogTimeMark): boolean {
     const later = this.#searches()
       .flatMap((search) => search.#objects)
       .filter(({ index }) => index > mark.index);
@@ -273,13 +273,13 @@ class TimeSearch {
     );
   }
 
-  async *#stepsAfter(from: Mark): AsyncGenerator<Step, void> {
+  async *#stepsAfter(from: LogTimeMark): AsyncGenerator<Step, void> {
     let { index } = from;
     let foundMs: number | null = null;
-    let early: Required<SegmentMark> | null | undefined;
+    let early: Required<SegmentTimeMark> | null | undefined;
     for (const object of this.#segments.filter((segment) => segment.index > from.index)) {
       const segment = await this.#fetch(object);
-      // The older format has only the higher of two doubted dates. But no entry took effect after one that follows it.
+      // The older format has only the higher of two uncertain timestamps. But no entry took effect after one that follows it.
       if (early && early.index <= object.index) early = undefined;
       if (early === undefined && lacksEarliest(segment)) early = await this.#earlyMarkAfter(object);
       for (const mark of segment.marks) {
@@ -290,7 +290,7 @@ class TimeSearch {
         );
         // The older format does not say what the uploader has only found in its log. That is from before its own term.
         if (entries[0]?.term !== segment.entries.at(-1)?.term) foundMs = mark.wallMs;
-        // What it has found at once has one date, also where it fills several segments.
+        // What it has found at once has one timestamp, also where it fills several segments.
         const isFound = mark.wallMs === foundMs;
         const earliestMs = isFound ? 0 : Math.min(mark.wallMs, early?.earliestMs ?? Infinity);
         yield { earliestMs, ...mark, entries, segment };
@@ -304,11 +304,11 @@ class TimeSearch {
     return this.#fetched;
   }
 
-  /** It offers no revision, because contradictory dates do not show which of them are wrong, or by how much. */
+  /** It offers no revision, because contradictory timestamps do not show which of them are wrong, or by how much. */
   #clocksDisagree(): Error {
     return new BackupError(
       'moment',
-      advice`the state at ${new Date(this.#wallMs).toISOString()} is not known: the clocks that dated the backup disagree. Choose a state with ${flag('revision')}, and check its keys`,
+      advice`the state at ${new Date(this.#wallMs).toISOString()} is not known: the clocks that stamped the backup disagree. Choose a state with ${flag('revision')}, and check its keys`,
     );
   }
 
@@ -332,7 +332,7 @@ function lacksEarliest({ marks }: ReadSegment): boolean {
   return marks[0]?.earliestMs === undefined;
 }
 
-/** Release 0.2.0 gave a write the last date of its chain if the clock was behind that, by whatever amount. */
-function isHeldAt(earlier: Mark, later: Mark): boolean {
+/** Release 0.2.0 gave a write the last timestamp of its chain if the clock was behind that, by whatever amount. */
+function isHeldAt(earlier: LogTimeMark, later: LogTimeMark): boolean {
   return later.wallMs === earlier.wallMs && later.revision > earlier.revision;
 }

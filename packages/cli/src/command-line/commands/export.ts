@@ -13,7 +13,7 @@ import { type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
 
 const exportDescription = `Prints keys as they are at one revision, in the format of the console: one line like {"key":"color","value":"blue"} for each. KEY alone is a prefix, and without it all keys are printed.
 
-A key with a TTL also has "expiresAt", by the cluster's date, and the "ttlSeconds" that it has left. If it gets a new TTL during the export, it is printed as it is then.
+A key with a TTL also has "expiresAt", by the cluster's clock, and the "ttlSeconds" that it has left. If it gets a new TTL during the export, it is printed as it is then.
 
 Keys of granted leases, such as locks and registrations, are printed with the end of their lease and "leased":true. etcd and releases before 0.4.0 do not tell a TTL from a granted lease, so there all expiring keys have that mark.
 
@@ -21,7 +21,7 @@ History and users are left out. For a backup, use "snapshot save".`;
 
 const importDescription = `Writes the keys of a file from "export" or the console. It checks the format of the whole file first, skips keys that already have their value and expiry, and deletes nothing. It never asks. If it has overwritten keys, it shows the undo command at a terminal.
 
-A key with a TTL gets the time that is left until its "expiresAt", by the cluster's date, and at most its "ttlSeconds". Keys that have expired are left out and counted. A line without an expiry makes its key permanent.
+A key with a TTL gets the time that is left until its "expiresAt", by the cluster's clock, and at most its "ttlSeconds". Keys that have expired are left out and counted. A line without an expiry makes its key permanent.
 
 A key of a granted lease gets the rest of that lease as a TTL. If the key belongs to a live granted lease now, such as a lock that is held, it stays as it is.
 
@@ -93,7 +93,8 @@ function exportNotes({ leased, unsettled }: KeyExport['counts']): readonly strin
 
 function importNotes({ expired, leased, otherEnd }: ImportCounts): readonly string[] {
   const notes = [
-    expired > 0 && `Left out: ${counted(expired, 'key')} whose time has passed, by the date of this cluster.`,
+    expired > 0 &&
+      `Left out: ${counted(expired, 'key')} whose time has passed, by the clock of this cluster.`,
     leased > 0 &&
       `Left out: ${counted(leased, 'key')} of granted leases that are alive here, with other values. Add --include-leased to overwrite them, which takes a lock from its owner.`,
     otherEnd > 0 &&

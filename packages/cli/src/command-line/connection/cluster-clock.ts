@@ -1,12 +1,12 @@
 import { type CallOptions, type QuorateClient, QuorateError } from '@quorate/client';
 import { readClusterReport } from '@quorate/client/internal/reports';
-import { majorityDateMs } from '@quorate/protocol/internal/transfer';
+import { majorityTimeMs } from '@quorate/protocol/internal/transfer';
 
-/** The date of a cluster, so that a wrong clock of this host does no harm. etcd tells none, and gets the date of this host. */
+/** The wall-clock time of a cluster, so that a wrong clock of this host does no harm. etcd tells none, and gets that of this host. */
 export class ClusterClock {
   readonly #client: QuorateClient;
   readonly #call: CallOptions;
-  /** The cluster's date when `performance.now()` was 0. */
+  /** The cluster's time when `performance.now()` was 0. */
   #originMs: Promise<number> | null = null;
 
   constructor(client: QuorateClient, call: CallOptions) {
@@ -30,7 +30,7 @@ export class ClusterClock {
       isLearner ? [] : (state?.samples ?? []),
     );
     const sampledMs = samples.map(({ endMs }) => endMs);
-    return majorityDateMs(await this.#askFastestMember(), sampledMs);
+    return majorityTimeMs(await this.#askFastestMember(), sampledMs);
   }
 
   async #askFastestMember(): Promise<number> {

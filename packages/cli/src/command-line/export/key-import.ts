@@ -10,7 +10,7 @@ import {
   type ExistingKey,
   importedTtlMaxSeconds,
   leasesToCompare,
-  readDatedLeases,
+  readWallClockLeases,
   secondsLeft,
 } from '@quorate/protocol/internal/transfer';
 import type { ExportedEntry } from '../format/exported-lines.ts';
@@ -49,7 +49,7 @@ export class KeyImport {
   readonly #call: CallOptions;
   readonly #clock: { dateMs(): Promise<number> };
   readonly #writes: Write[] = [];
-  /** The cluster's date at the start. It is not read for a file without expiring keys. */
+  /** The cluster's time at the start. It is not read for a file without expiring keys. */
   #startMs: number | null = null;
   #hasTtlPuts = true;
 
@@ -69,7 +69,7 @@ export class KeyImport {
       { ...this.#call, chunked: true },
     );
     const existing = living.map((entry, index) => existingKeyOf(entry, found[index] ?? null));
-    const leases = await readDatedLeases(
+    const leases = await readWallClockLeases(
       leaseSourceOf(this.#client, this.#call, this.#clock),
       leasesToCompare(existing.filter((each) => each !== null)),
     );

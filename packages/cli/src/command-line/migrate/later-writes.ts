@@ -1,4 +1,4 @@
-import { datedLeasesVersion } from '@quorate/kv/internal';
+import { wallClockLeasesVersion } from '@quorate/kv/internal';
 import { printable } from '@quorate/protocol/printable';
 import { Check, type Finding, type Severity } from '../doctor/examination.ts';
 import { hasCode, type Side } from './side.ts';
@@ -48,7 +48,7 @@ export async function checkLaterWrites(source: Side, revision: number, severity:
 async function endsLeasesWithKeys(source: Side): Promise<boolean> {
   try {
     const { version } = await source.read((client, call) => client.clusterVersion(call));
-    return version === datedLeasesVersion;
+    return version === wallClockLeasesVersion;
   } catch (error) {
     if (hasCode(error, 'unimplemented')) return false;
     throw error;

@@ -42,10 +42,10 @@ export async function askMembers(
  * The highest revision of which a member knows that it existed at `atMs`. Null if none knows of so early a time.
  */
 export function momentAt(answers: readonly MemberTimes[], atMs: number): Moment | null {
-  // Marks are dated by the median of the members' clocks, and newer notes by the clock of the one that answers.
+  // Marks are stamped by the median of the members' clocks, and newer notes by the clock of the one that answers.
   const medianMs = medianLagMs(answers);
   const moments = answers.flatMap(({ spans, nowMs, receivedMs }): Moment[] => {
-    // A clock that is behind dates revisions too early. So they must be early enough by this machine's clock, too.
+    // A clock that is behind stamps revisions too early. So they must be early enough by this machine's clock, too.
     const behindMs = Math.max(0, medianMs, receivedMs - nowMs);
     const span = spans.findLast(({ fromMs }) => fromMs + behindMs <= atMs);
     return span === undefined

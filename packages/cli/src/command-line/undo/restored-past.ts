@@ -84,7 +84,7 @@ export class RestoredPast implements AsyncDisposable {
   }
 }
 
-/** Its dates are the cluster's. A snapshot may be later than the revision, and then lacks the leases that have ended since. */
+/** Its timestamps are the cluster's. A snapshot may be later than the revision, and then lacks the leases that have ended since. */
 function leaseIn(store: Store, revision: number, id: bigint): PastLease {
   const lease = store.lease(id) ?? emptiedLeaseOf(store, id);
   const { clusterVersion, version4EndRevision } = store.versions;

@@ -168,7 +168,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       }
       if (error.code === 'wrong-cluster') foreign = error;
       if (advice === 'log-in') this.#refusals += 1;
-      // With a wrong date, members refuse each other's tokens, and other calls replace ours. So every member gets a round.
+      // With a wrong clock, members refuse each other's tokens, and other calls replace ours. So every member gets a round.
       if (this.#refusals > refusalsMax(route)) {
         this.#refusals = 0;
         rounds += 1;

@@ -30,8 +30,8 @@ import { changesKeyTwice } from './transaction-rules.ts';
 export class ModelStore {
   readonly leases = new Map<bigint, { ttlSeconds: number; remainingMs: number }>();
   /** The leases that only carry the time to live of keys. */
-  readonly dated = new Map<bigint, { endDateMs: number; isShared: boolean }>();
-  /** The dated leases that have lost their keys. No history has the thousands of them that compaction would remove. */
+  readonly wallClockEnds = new Map<bigint, { endDateMs: number; isShared: boolean }>();
+  /** The wall-clock leases that have lost their keys. No history has the thousands of them that compaction would remove. */
   readonly emptied = new Map<bigint, { ttlSeconds: number; endDateMs: number }>();
   readonly members = new Map<bigint, { name: string; clientUrls: readonly string[] }>();
   readonly auth = new ModelAuth();
@@ -51,7 +51,7 @@ export class ModelStore {
     return this.#state.compactedRevision;
   }
 
-  /** Executes a command with its place in a client's session, in the name of a user, and with a date, if it has them. */
+  /** Executes a command with its place in a client's session, in the name of a user, and with a wall-clock time, if it has them. */
   execute(body: CommandBody, session?: SessionStamp, author?: Author, dateMs?: number): ModelOutcome {
     this.#dateMs = dateMs;
     if (body.$case === 'writeBatch') {
@@ -109,7 +109,7 @@ export class ModelStore {
       case 'leaseGrant': {
         const { ID, TTL } = body.leaseGrant;
         this.#grant(ID, TTL);
-        if (body.leaseGrant.forKeys === true) this.#date(ID, TTL * 1000, true);
+        if (body.leaseGrant.forKeys === true) this.#setEndTime(ID, TTL * 1000, true);
         return { $case: 'leaseGrant', leaseGrant: { header: this.#header(), ID, TTL, error: '' } };
       }
       case 'leaseRevoke': {
@@ -215,16 +215,16 @@ export class ModelStore {
     this.#state = state;
     for (const [id, ttlSeconds] of granted) {
       this.#grant(id, ttlSeconds);
-      this.#date(id, ttlSeconds * 1000, false);
+      this.#setEndTime(id, ttlSeconds * 1000, false);
     }
     for (const [id, { ttlSeconds, endDateMs }] of this.emptied) {
       if (this.keysOf(id).length === 0) continue;
       this.leases.set(id, { ttlSeconds, remainingMs: Math.min(this.#leftMs(id), ttlSeconds * 1000) });
-      this.dated.set(id, { endDateMs, isShared: false });
+      this.wallClockEnds.set(id, { endDateMs, isShared: false });
       this.emptied.delete(id);
     }
     // No history has the thousands of leases that the store would leave to the leader.
-    for (const [id, { isShared }] of this.dated) {
+    for (const [id, { isShared }] of this.wallClockEnds) {
       const leavesWithKeys = !isShared || (this.#keepsEmptied && hadKeys.has(id));
       if (leavesWithKeys && this.keysOf(id).length === 0) this.#empty(id);
     }
@@ -237,7 +237,7 @@ export class ModelStore {
     const hasKey = recordsAt(this.#state, this.revision).some(({ key }) => key === text(put.key));
     if ((put.ignoreValue || put.ignoreLease) && !hasKey) throw new StoreError('key-not-found');
     this.#grant(put.lease, ttl);
-    this.#date(put.lease, ttl * 1000, false);
+    this.#setEndTime(put.lease, ttl * 1000, false);
     return { $case: 'putWithTtl', put: this.#executeKeys({ $case: 'put', put }), lease: put.lease, ttl };
   }
 
@@ -276,22 +276,26 @@ export class ModelStore {
     this.leases.set(id, { ttlSeconds, remainingMs: ttlSeconds * 1000 });
   }
 
-  #date(id: bigint, remainingMs: number, isShared: boolean): void {
-    if (this.#dateMs !== undefined) this.dated.set(id, { endDateMs: this.#dateMs + remainingMs, isShared });
+  #setEndTime(id: bigint, remainingMs: number, isShared: boolean): void {
+    if (this.#dateMs !== undefined)
+      this.wallClockEnds.set(id, { endDateMs: this.#dateMs + remainingMs, isShared });
   }
 
   #exists(id: bigint): boolean {
     return this.leases.has(id) || this.#leftMs(id) > 0;
   }
 
-  /** The time that an emptied lease has left at the date of the command. */
+  /** The time that an emptied lease has left at the wall-clock time of the command. */
   #leftMs(id: bigint): number {
     const emptied = this.emptied.get(id);
     return emptied === undefined || this.#dateMs === undefined ? 0 : emptied.endDateMs - this.#dateMs;
   }
 
   #empty(id: bigint): void {
-    const [{ ttlSeconds = 0 } = {}, { endDateMs = 0 } = {}] = [this.leases.get(id), this.dated.get(id)];
+    const [{ ttlSeconds = 0 } = {}, { endDateMs = 0 } = {}] = [
+      this.leases.get(id),
+      this.wallClockEnds.get(id),
+    ];
     if (this.#keepsEmptied) this.emptied.set(id, { ttlSeconds, endDateMs });
     this.#revoke(id);
   }
@@ -304,9 +308,9 @@ export class ModelStore {
     const lease = this.leases.get(id);
     if (lease === undefined) return;
     lease.remainingMs = Math.min(remainingMs, lease.ttlSeconds * 1000);
-    const dated = this.dated.get(id);
-    if (dated === undefined) return;
-    this.#date(id, lease.remainingMs, dated.isShared);
+    const end = this.wallClockEnds.get(id);
+    if (end === undefined) return;
+    this.#setEndTime(id, lease.remainingMs, end.isShared);
     if (this.keysOf(id).length === 0 && remainingMs <= (lease.ttlSeconds - 60) * 1000) this.#empty(id);
   }
 
@@ -316,7 +320,7 @@ export class ModelStore {
   }
 
   #revoke(id: bigint): void {
-    this.dated.delete(id);
+    this.wallClockEnds.delete(id);
     if (!this.leases.delete(id)) throw new StoreError('lease-not-found');
     const { records } = this.#state;
     const left = records.filter(({ lease }) => lease !== id);

@@ -4,8 +4,8 @@ import type { TimeMark } from '@quorate/protocol';
 import type { Input, MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../../driver/driver.ts';
 import type { Feature } from '../../driver/feature.ts';
-import type { ClusterDate } from '../cluster-date.ts';
-import { markOffsetMs } from '../date-policies.ts';
+import type { ClusterClock } from '../cluster-clock.ts';
+import { markOffsetMs } from '../clock-policies.ts';
 import type { Timestamps } from '../timestamps.ts';
 import { ApplyStall } from './apply-stall.ts';
 
@@ -16,11 +16,11 @@ const collectMs = 1_000;
 
 /**
  * When revisions were the latest, below cluster version 6. Every member notes what it sees, and the leader moves
- * its notes through the log into the state machine. Notes are in monotonic time, and get a date only when they are used.
+ * its notes through the log into the state machine. Notes are in monotonic time, and get a wall-clock time only when they are used.
  */
 export class RevisionNotes implements Feature {
   readonly #driver: Driver;
-  readonly #date: ClusterDate;
+  readonly #wallClock: ClusterClock;
   readonly #timestamps: Timestamps;
   readonly #stall: ApplyStall;
   readonly #notes = new Timeline();
@@ -38,19 +38,19 @@ export class RevisionNotes implements Feature {
   /** When the leader logs what is unmarked. What a member finds at its start is due at once, because it may not run for long. */
   #dueMs = Number.NEGATIVE_INFINITY;
   #phase: 'collecting' | 'asking' | 'ready' = 'collecting';
-  /** What to add to a note to get its date, as the voters have last said. */
+  /** What to add to a note to get its wall-clock time, as the voters have last said. */
   #offsetMs = 0;
   /** The last entry of marks that this member has appended. There is one under way at a time. */
   #appended = { term: 0, index: 0 };
 
-  constructor(driver: Driver, date: ClusterDate, timestamps: Timestamps) {
+  constructor(driver: Driver, wallClock: ClusterClock, timestamps: Timestamps) {
     this.#timestamps = timestamps;
     this.#driver = driver;
-    this.#date = date;
+    this.#wallClock = wallClock;
     this.#stall = new ApplyStall(driver);
   }
 
-  /** The marks of the state machine and the newer notes, which are dated by adding `offsetMs`. */
+  /** The marks of the state machine and the newer notes, which are stamped by adding `offsetMs`. */
   marks(offsetMs: number): readonly Readonly<TimeMark>[] {
     return [...this.#driver.store.times.marks, ...this.#unlogged(offsetMs)];
   }
@@ -92,7 +92,7 @@ export class RevisionNotes implements Feature {
   flush(): void {
     const { core, persister, isStopped } = this.#driver;
     if (isStopped || core.configuration.voters.length > 1) return;
-    this.#offsetMs = this.#date.ownMs();
+    this.#offsetMs = this.#wallClock.ownMs();
     if (this.#append()) persister.flush();
   }
 
@@ -172,7 +172,7 @@ export class RevisionNotes implements Feature {
     const driver = this.#driver;
     this.#phase = 'asking';
     this.#dueMs = driver.clock.monotonicMs() + collectMs;
-    const measurement = await this.#date.measure();
+    const measurement = await this.#wallClock.measure();
     if (measurement !== null) this.#offsetMs = markOffsetMs(measurement);
     this.#phase = measurement === null ? 'collecting' : 'ready';
     driver.wake();

@@ -222,7 +222,7 @@ test('a bucket that hangs lets the member start, and what it has is reported lat
   site.bucket.delayMs = 0;
   await site.until(() => restarted.concerns().length > 0);
   assert.match(restarted.concerns()[0].text, /began empty beside the backup of an earlier history/);
-  // With the cluster's own id, the chain is no earlier one, whatever its date.
+  // With the cluster's own id, the chain is no earlier one, whatever its timestamp.
   site.bucket.objects.set(historyRecordName({ ...chain, historyId: 0xbn }), new Uint8Array(0));
   await site.until(() => restarted.concerns().length === 0);
   restarted.stop();

@@ -32,7 +32,7 @@ export type SecretKey = { readonly id: string; readonly publicKey: KeyObject };
 export type Expiry = { readonly file: string; readonly fromMs: number; readonly untilMs: number };
 
 /** Something from a file that has certificates, and until when they are valid. */
-export type Dated<Value> = { readonly value: Value; readonly expiry: Expiry };
+export type Expiring<Value> = { readonly value: Value; readonly expiry: Expiry };
 
 /**
  * Reads a certificate and its key. Throws a CredentialsError if they are malformed, do not belong together or are not
@@ -42,7 +42,7 @@ export function readPair(
   files: CertificateFiles,
   contents: FileContents,
   nowMs: number,
-): Dated<CertifiedKey> {
+): Expiring<CertifiedKey> {
   const { certificates, text } = readCertificates(files.certificate, contents);
   const [first] = certificates;
   const key = pemText(blocksOf('the key', files.key, contents));
@@ -76,7 +76,7 @@ export function readPair(
  * Reads the certificates of CAs. Throws a CredentialsError if they are malformed. One that has expired is no
  * error, because the file may have its successor, too.
  */
-export function readAuthorities(file: string, contents: FileContents, logger: Logger): Dated<string> {
+export function readAuthorities(file: string, contents: FileContents, logger: Logger): Expiring<string> {
   const { certificates, text } = readCertificates(file, contents);
   checkRoots(file, certificates, logger);
   const expiry = certificates

@@ -5,7 +5,7 @@ import type { FileSystem } from '@quorate/storage';
 import type { CertificateFiles, TransportSecurity } from '../../configuration/transport-security.ts';
 import {
   type Credentials,
-  type Dated,
+  type Expiring,
   type Expiry,
   readAuthorities,
   readPair,
@@ -34,9 +34,9 @@ type Follower = (credentials: Credentials, before: Credentials) => void;
 /** What the credentials are made of. Each part is replaced alone. Null: there is no file for it. */
 type Parts = {
   readonly secret: SecretCredentials | null;
-  readonly own: FileValue<Dated<CertifiedKey>> | null;
-  readonly calling: FileValue<Dated<CertifiedKey>> | null;
-  readonly authorities: FileValue<Dated<string>> | null;
+  readonly own: FileValue<Expiring<CertifiedKey>> | null;
+  readonly calling: FileValue<Expiring<CertifiedKey>> | null;
+  readonly authorities: FileValue<Expiring<string>> | null;
   readonly revoked: FileValue<ReadonlySet<bigint>> | null;
 };
 

@@ -52,7 +52,7 @@ export function ExportDialog({ workspace, prefix, onClose }: PrefixDialogProps) 
       <Preview extent={extent} error={previewError} />
       <p>
         The file has one line of JSON for each key. What is not text is in base64. A key with a TTL has the
-        date of its end. Revisions are not in the file.
+        time of its end. Revisions are not in the file.
       </p>
       <CommandBlock command={exportCommand(range, file)} />
       {notes.length > 0 && (

@@ -1,4 +1,8 @@
-import { type DatedLease, leasesToCompare, readDatedLeases } from '@quorate/protocol/internal/transfer';
+import {
+  type WallClockLease,
+  leasesToCompare,
+  readWallClockLeases,
+} from '@quorate/protocol/internal/transfer';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
@@ -24,10 +28,10 @@ type WriteKeysProps = {
   readonly onClose: () => void;
 };
 
-/** Those of the wanted keys that exist, their leases, and the cluster's date when they were read. */
+/** Those of the wanted keys that exist, their leases, and the cluster's time when they were read. */
 type Existing = {
   readonly entries: ReadonlyMap<Key, Entry>;
-  readonly leases: ReadonlyMap<bigint, DatedLease>;
+  readonly leases: ReadonlyMap<bigint, WallClockLease>;
   readonly dateMs: number;
 };
 
@@ -55,7 +59,7 @@ export function WriteKeys({ workspace, wanted, action, command, onClose }: Write
     [existing, overwrites],
   );
   const write = async ({ steps }: WritePlan, { dateMs }: Existing): Promise<void> => {
-    // The date is read again, because the dialog may have been open for long.
+    // The wall-clock time is read again, because the dialog may have been open for long.
     const clock = clockFor(workspace, wanted, running.current.signal);
     setError(null);
     try {
@@ -110,11 +114,11 @@ async function readWithLeases(
   const entries = await readExisting(workspace.api, wanted, signal);
   const clock = clockFor(workspace, wanted, signal);
   const ids = leasesToCompare(existingKeysOf(wanted, entries));
-  const leases = await readDatedLeases(leaseSourceOf(workspace.api, clock, signal), ids);
+  const leases = await readWallClockLeases(leaseSourceOf(workspace.api, clock, signal), ids);
   return { entries, leases, dateMs: await clock.dateMs() };
 }
 
-/** The cluster is asked for its date only if a key expires. */
+/** The cluster is asked for its wall-clock time only if a key expires. */
 function clockFor(
   { api }: Workspace,
   wanted: readonly Wanted[],

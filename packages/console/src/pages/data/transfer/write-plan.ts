@@ -1,6 +1,6 @@
 import {
   compareExisting,
-  type DatedLease,
+  type WallClockLease,
   type ExistingKey,
   secondsLeft,
 } from '@quorate/protocol/internal/transfer';
@@ -36,14 +36,14 @@ export type WritePlan = {
 
 /**
  * `current` has those of the wanted keys that exist. With `overwrites`, they get the wanted values. `dateMs` is the
- * cluster's date, and matters only for keys that expire. `leases` has those that `leasesToCompare` names.
+ * cluster's time, and matters only for keys that expire. `leases` has those that `leasesToCompare` names.
  */
 export function planWrites(
   all: readonly Wanted[],
   current: ReadonlyMap<Key, Entry>,
   overwrites: boolean,
   dateMs = 0,
-  leases: ReadonlyMap<bigint, DatedLease> = new Map(),
+  leases: ReadonlyMap<bigint, WallClockLease> = new Map(),
 ): WritePlan {
   const wanted = all.filter(({ expiry }) => expiry === undefined || secondsLeft(expiry, dateMs) > 0);
   const comparisons = new Map(
@@ -78,7 +78,7 @@ export function existingKeysOf(
   });
 }
 
-/** The changes of a step that is made `elapsedMs` after the date of its plan. It leaves out keys that have expired since. */
+/** The changes of a step that is made `elapsedMs` after the wall-clock time of its plan. It leaves out keys that have expired since. */
 export function changesOf({ changes }: Step, dateMs: number, elapsedMs: number): readonly Change[] {
   return changes.flatMap((change): Change[] => {
     if (change.kind !== 'expiring') return [change];

@@ -44,8 +44,8 @@ export type Command = {
   /** Whether a member proposes the command by itself, and not for a client. */
   byMember: boolean;
   /**
-   * When the command was proposed, in milliseconds since 1970. The leases that it grants for the TTL of keys are dated, and
-   * its lease checkpoints count from this date.
+   * When the command was proposed, in milliseconds since 1970. The leases that it grants for the TTL of keys store their end, and
+   * its lease checkpoints count from this time.
    */
   dateMs?: number | undefined;
   /**
@@ -831,7 +831,7 @@ export const MarkTimes: MessageCodec<MarkTimes> = {
   fromPartial: (base) => MarkTimes.create(base),
 };
 
-/** At this date, this revision was the latest. */
+/** At this time, this revision was the latest. */
 export type TimeMark = {
   revision: number;
   /** Milliseconds since 1970, by the median of the voters' clocks. */

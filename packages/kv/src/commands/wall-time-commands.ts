@@ -2,22 +2,22 @@ import type { Command } from '@quorate/protocol';
 import { tellEffects } from '@quorate/protocol/internal';
 import type { Lease } from '../leases/lease-table.ts';
 
-/** The cluster version from which on a command may have a date. */
-export const datedLeasesVersion = 4;
+/** The cluster version from which on a command may have a wall-clock time. */
+export const wallClockLeasesVersion = 4;
 
-/** Whether a command gives keys a time to live, or logs what is left of one. Its proposer then adds the date. */
+/** Whether a command gives keys a time to live, or logs what is left of one. Its proposer then adds the wall-clock time. */
 export function givesTtl(
   body: NonNullable<Command['body']>,
   store: { lease(id: bigint): Lease | undefined },
 ): boolean {
-  let isDated = false;
+  let usesWallClock = false;
   tellEffects(body, {
     grantLease: (_id, isForKeys) => {
-      isDated ||= isForKeys;
+      usesWallClock ||= isForKeys;
     },
     checkpointLease: (id) => {
-      isDated ||= store.lease(id)?.endDateMs !== undefined;
+      usesWallClock ||= store.lease(id)?.endDateMs !== undefined;
     },
   });
-  return isDated;
+  return usesWallClock;
 }

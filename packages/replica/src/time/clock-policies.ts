@@ -1,47 +1,47 @@
-// What each user of the date believes when the measurement is a range, or the date has jumped. Each takes the side on which
+// What each user of the wall-clock time believes when the measurement is a range, or the clock has jumped. Each takes the side on which
 // an error destroys nothing.
 //
-//   Key expiry         writes the latest date, and judges by the earliest: a key may end late, but never early.
-//   History retention  goes by the earliest date, and doubts a jump ahead: what is compacted does not come back.
-//   Backup retention   goes by the earliest date. It need not doubt a jump, because it limits its own speed.
+//   Key expiry         writes the latest time, and judges by the earliest: a key may end late, but never early.
+//   History retention  goes by the earliest time, and distrusts a jump ahead: what is compacted does not come back.
+//   Backup retention   goes by the earliest time. It need not distrust a jump, because it limits its own speed.
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
-import { type ClusterDate, type DateOffsets, type Measurement, pingToleranceMs } from './cluster-date.ts';
+import { type ClusterClock, type ClockOffsets, type Measurement, pingToleranceMs } from './cluster-clock.ts';
 
-/** A date of a lease that is off by less is not worth a log entry. */
-export const dateToleranceMs = 2_000;
-/** How long a measurement is used for leases and backups, which need the date with every write. */
+/** A wall-clock time of a lease that is off by less is not worth a log entry. */
+export const wallTimeToleranceMs = 2_000;
+/** How long a measurement is used for leases and backups, which need the wall-clock time with every write. */
 export const keptMs = 60_000;
-/** One lost answer can split the date. So the voters are asked again for so many election timeouts before a split counts. */
+/** One lost answer can split the wall-clock time. So the voters are asked again for so many election timeouts before a split counts. */
 const splitTimeouts = 2;
-/** A jump of the date is doubted for so long. */
+/** A jump of the clock is distrusted for so long. */
 export const probationMs = 3_600_000;
 
-/** The earliest and the latest date that a majority allows, in milliseconds since 1970. They are usually the same. */
-export type DateRange = { readonly earliestMs: number; readonly latestMs: number };
+/** The earliest and the latest time that a majority allows, in milliseconds since 1970. They are usually the same. */
+export type WallTimeRange = { readonly earliestMs: number; readonly latestMs: number };
 
-/** Whether the voters that have answered disagree, so that the majority's date is not known yet. */
-export function isSplit(date: DateRange | null): boolean {
-  return date !== null && date.latestMs - date.earliestMs > dateToleranceMs;
+/** Whether the voters that have answered disagree, so that the majority's time is not known yet. */
+export function isSplit(wallTime: WallTimeRange | null): boolean {
+  return wallTime !== null && wallTime.latestMs - wallTime.earliestMs > wallTimeToleranceMs;
 }
 
-function isWithin(inner: DateRange, { earliestMs, latestMs }: DateRange): boolean {
+function isWithin(inner: WallTimeRange, { earliestMs, latestMs }: WallTimeRange): boolean {
   return inner.earliestMs >= earliestMs - pingToleranceMs && inner.latestMs <= latestMs + pingToleranceMs;
 }
 
-/** What leases need to know about the date. */
-export type LeaseDate = Pick<ExpiryDate, 'now' | 'changes' | 'refresh' | 'suspendedMs'>;
+/** What leases need to know about the wall-clock time. */
+export type LeaseWallClock = Pick<ExpiryClock, 'now' | 'changes' | 'refresh' | 'suspendedMs'>;
 
 /**
- * The date by which keys expire. It is at hand without waiting, because every write with a TTL needs it. It follows a jump as
- * soon as the voters confirm it: a running leader times leases by its monotonic clock, and only corrects the dates in the log.
+ * The wall-clock time by which keys expire. It is at hand without waiting, because every write with a TTL needs it. It follows a jump as
+ * soon as the voters confirm it: a running leader times leases by its monotonic clock, and only corrects the wall-clock times in the log.
  *
- * A member measures only while dated leases are in use. Followers do, too, so that a new leader need not wait for that.
+ * A member measures only while wall-clock leases are in use. Followers do, too, so that a new leader need not wait for that.
  */
-export class ExpiryDate implements Feature {
+export class ExpiryClock implements Feature {
   readonly #driver: Driver;
-  readonly #date: ClusterDate;
+  readonly #wallClock: ClusterClock;
   #measurement: Measurement | null = null;
   #askedMs: MonotonicMs = -Infinity;
   #isAsking = false;
@@ -50,22 +50,22 @@ export class ExpiryDate implements Feature {
   /** Since when every measurement has been split. Null if the last one was not. */
   #splitSinceMs: MonotonicMs | null = null;
 
-  constructor(driver: Driver, date: ClusterDate) {
+  constructor(driver: Driver, wallClock: ClusterClock) {
     this.#driver = driver;
-    this.#date = date;
+    this.#wallClock = wallClock;
   }
 
-  /** Whether this member has met a dated lease. */
+  /** Whether this member has met a wall-clock lease. */
   get isInUse(): boolean {
     return this.#askedMs !== -Infinity;
   }
 
-  /** How often the date has become known, or was found to have jumped. */
+  /** How often the wall-clock time has become known, or was found to have jumped. */
   get changes(): number {
     return this.#changes;
   }
 
-  /** Whether the date has only just been found split, so that the answer of one more voter may still decide it. */
+  /** Whether the wall-clock time has only just been found split, so that the answer of one more voter may still decide it. */
   get awaitsVoter(): boolean {
     return this.#isSplitRecent && isSplit(this.now());
   }
@@ -78,21 +78,21 @@ export class ExpiryDate implements Feature {
     );
   }
 
-  /** See `ClusterDate.suspendedMs`. */
+  /** See `ClusterClock.suspendedMs`. */
   suspendedMs(): number {
-    return this.#date.suspendedMs();
+    return this.#wallClock.suspendedMs();
   }
 
-  /** See `ClusterDate.elapsedMs`. */
+  /** See `ClusterClock.elapsedMs`. */
   elapsedMs(): number {
-    return this.#date.elapsedMs();
+    return this.#wallClock.elapsedMs();
   }
 
   /** Null until a majority has answered after `refresh`. */
-  now(): DateRange | null {
+  now(): WallTimeRange | null {
     const measurement = this.#measurement;
     if (measurement === null) return null;
-    const elapsedMs = this.#date.elapsedMs() - measurement.suspendedMs;
+    const elapsedMs = this.#wallClock.elapsedMs() - measurement.suspendedMs;
     const hostMs = this.#driver.clock.wallMs();
     // This host's clock may drift, but a jump counts only when the voters have been asked again.
     const hasJumped = Math.abs(hostMs - elapsedMs - measurement.ownMs) > pingToleranceMs;
@@ -112,7 +112,7 @@ export class ExpiryDate implements Feature {
     if (dateMs === undefined) return;
     this.refresh();
     // The clocks of other members may have been set.
-    if (Math.abs(dateMs - (this.now()?.latestMs ?? dateMs)) > dateToleranceMs) this.#isWanted = true;
+    if (Math.abs(dateMs - (this.now()?.latestMs ?? dateMs)) > wallTimeToleranceMs) this.#isWanted = true;
   }
 
   ticked(nowMs: MonotonicMs): void {
@@ -127,7 +127,7 @@ export class ExpiryDate implements Feature {
     if (this.#isAsking) return;
     this.#isAsking = true;
     this.#askedMs = this.#driver.clock.monotonicMs();
-    const measurement = await this.#date.measure();
+    const measurement = await this.#wallClock.measure();
     const before = this.now() ?? { earliestMs: Infinity, latestMs: Infinity };
     this.#isAsking = false;
     this.#isWanted = measurement === null;
@@ -136,28 +136,28 @@ export class ExpiryDate implements Feature {
     const range = { earliestMs: atMs + lowMs, latestMs: atMs + highMs };
     this.#splitSinceMs = isSplit(range) ? (this.#splitSinceMs ?? atMs) : null;
     this.#isWanted = this.#isSplitRecent;
-    // The log keeps the latest date of a key for good, so a missing answer must not replace a date that may still be right.
+    // The log keeps the latest time of a key for good, so a missing answer must not replace a wall-clock time that may still be right.
     if (this.#isSplitRecent && isWithin(before, range)) return;
     this.#measurement = measurement;
     const { earliestMs, latestMs } = this.now() ?? before;
     const changeMs = Math.max(Math.abs(earliestMs - before.earliestMs), Math.abs(latestMs - before.latestMs));
-    if (changeMs > dateToleranceMs) this.#changes += 1;
+    if (changeMs > wallTimeToleranceMs) this.#changes += 1;
     this.#driver.wake();
   }
 }
 
 /** The offset by which revisions get their marks. */
-export function markOffsetMs({ highMs }: DateOffsets): number {
+export function markOffsetMs({ highMs }: ClockOffsets): number {
   return highMs;
 }
 
 /**
  * By how much history may be younger than its marks say. A jump ahead is believed only when it has lasted for one to two
- * probations: the host may have slept, but its clock may also be wrong. The date at the start is believed, or a program that
+ * probations: the host may have slept, but its clock may also be wrong. The wall-clock time at the start is believed, or a program that
  * runs for a second would never compact.
  */
-export class HistoryDoubt {
-  /** The lowest offset of this host's date, in the previous and in the present period. */
+export class ClockUncertainty {
+  /** The lowest offset of this host's wall-clock time, in the previous and in the present period. */
   #previousMs = Infinity;
   #presentMs = Infinity;
   #periodEndMs = -Infinity;
@@ -172,13 +172,13 @@ export class HistoryDoubt {
     this.#presentMs = Math.min(this.#presentMs, ownMs);
   }
 
-  doubtMs({ lowMs, highMs, ownMs, atMs }: Measurement): number {
+  uncertaintyMs({ lowMs, highMs, ownMs, atMs }: Measurement): number {
     this.observe(ownMs, atMs);
     return ownMs - Math.min(this.#previousMs, this.#presentMs) + (highMs - lowMs);
   }
 }
 
-/** The date by which old backups are removed. Without a measurement, nothing is old. */
-export function removalDateMs(measurement: Measurement | null): number {
+/** The wall-clock time by which old backups are removed. Without a measurement, nothing is old. */
+export function removalTimeMs(measurement: Measurement | null): number {
   return measurement === null ? 0 : measurement.atMs + measurement.lowMs;
 }

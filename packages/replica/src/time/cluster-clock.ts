@@ -9,16 +9,16 @@ export const pingToleranceMs = 1_000;
 const suspensionMinMs = 2_000;
 /** The uptime is read again after this time, so that its drift does not add up to a suspension. */
 const uptimeKeptMs = 60_000;
-/** A host whose date has moved by more against its monotonic clock has had its clock set. */
+/** A host whose clock has moved by more against its monotonic clock has had its clock set. */
 const steadyMs = 10;
 /** How often one measurement repeats its pings. More would use up the calls that may wait for a hung peer. */
 const retriesMax = 10;
 
-/** What to add to a monotonic time to get its date: at least `lowMs`, and at most `highMs`. They are usually the same. */
-export type DateOffsets = { readonly lowMs: number; readonly highMs: number };
+/** What to add to a monotonic time to get its wall-clock time: at least `lowMs`, and at most `highMs`. They are usually the same. */
+export type ClockOffsets = { readonly lowMs: number; readonly highMs: number };
 
 /** One comparison of the voters' clocks, with what this host's clocks showed at its end. */
-export type Measurement = DateOffsets & {
+export type Measurement = ClockOffsets & {
   readonly atMs: MonotonicMs;
   readonly ownMs: number;
   readonly suspendedMs: number;
@@ -31,10 +31,10 @@ type Answer = {
 };
 
 /**
- * Measures the cluster's date, which is the median of the voters' dates. A voter that does not answer may have any date, so
- * the result is a range. While most clocks are right, the true date is within it. `date-policies.ts` says who believes what.
+ * Measures the cluster's time, which is the median of the voters' clocks. A voter that does not answer may have any time, so
+ * the result is a range. While most clocks are right, the true time is within it. `clock-policies.ts` says who believes what.
  */
-export class ClusterDate implements Feature {
+export class ClusterClock implements Feature {
   readonly #driver: Driver;
   #last: Measurement | null = null;
   #asking: Promise<Measurement | null> | null = null;
@@ -50,7 +50,7 @@ export class ClusterDate implements Feature {
     this.#driver = driver;
   }
 
-  /** This host's date minus its monotonic clock. */
+  /** This host's wall-clock time minus its monotonic clock. */
   ownMs(): number {
     this.#readClocks();
     return this.#ownMs;
@@ -93,7 +93,7 @@ export class ClusterDate implements Feature {
     await this.#asking;
   }
 
-  /** Returns the monotonic time. After a jump of the date, only the uptime tells of a suspension: the clock may also have been set. */
+  /** Returns the monotonic time. After a jump of the clock, only the uptime tells of a suspension: the clock may also have been set. */
   #readClocks(): MonotonicMs {
     const { clock } = this.#driver;
     const wallMs = clock.wallMs();
@@ -123,7 +123,7 @@ export class ClusterDate implements Feature {
         const sentMs = clock.monotonicMs();
         const wallMs = id === memberId ? null : (await driver.callPeer(id, { type: 'ping' }, call)).wallMs;
         answers.set(id, { wallMs, sentMs, receivedMs: clock.monotonicMs() });
-        // If a majority has this member's date, no further answer changes the median.
+        // If a majority has this member's wall-clock time, no further answer changes the median.
         const sofar = this.#judge(answers.values(), voters.length);
         const isOwn = sofar !== null && sofar.lowMs === sofar.ownMs && sofar.highMs === sofar.ownMs;
         if (isOwn || answers.size === voters.length) decided.resolve();
@@ -131,7 +131,7 @@ export class ClusterDate implements Feature {
         if (!(error instanceof PeerCallError) && !driver.isStopped) driver.fail(error);
       }
     };
-    // A new leader times no lease without the date, so a lost ping must cost a tick and not the election timeout.
+    // A new leader times no lease without the wall-clock time, so a lost ping must cost a tick and not the election timeout.
     let retries = 0;
     this.#retry = (): void => {
       if (retries++ < retriesMax) for (const id of voters) if (!answers.has(id)) void ping(id);
@@ -145,7 +145,7 @@ export class ClusterDate implements Feature {
     return measurement;
   }
 
-  /** A majority of all voters has reached the low date, and a majority has not passed the high one. */
+  /** A majority of all voters has reached the low time, and a majority has not passed the high one. */
   #judge(answers: Iterable<Answer>, voters: number): Measurement | null {
     const atMs = this.#readClocks();
     const ownMs = this.#ownMs;
@@ -157,7 +157,7 @@ export class ClusterDate implements Feature {
   }
 }
 
-/** A voter's date minus this host's monotonic clock. It is `ownMs` if the ping cannot tell the two apart. */
+/** A voter's wall-clock time minus this host's monotonic clock. It is `ownMs` if the ping cannot tell the two apart. */
 function offsetOf({ wallMs, sentMs, receivedMs }: Answer, ownMs: number): number {
   const skewMs = wallMs === null ? 0 : wallMs - ownMs - (sentMs + receivedMs) / 2;
   return Math.abs(skewMs) <= pingToleranceMs + (receivedMs - sentMs) / 2 ? ownMs : ownMs + Math.round(skewMs);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PeerCalls } from '../peers/peer-calls.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
-import { ClusterDate } from './cluster-date.ts';
+import { ClusterClock } from './cluster-clock.ts';
 
 /** The first of three voters, whose pings are lost unless the test answers them. */
 function measuring() {
@@ -13,7 +13,7 @@ function measuring() {
     return 'sent';
   };
   const calls = new PeerCalls({ clock, send });
-  const date = new ClusterDate({
+  const wallClock = new ClusterClock({
     clock,
     memberId: 1n,
     electionTimeoutMs: 1_000,
@@ -25,19 +25,19 @@ function measuring() {
     calls.answered(peer, id, { ok: true, response: { type: 'ping', wallMs: clock.wallMs() + aheadMs } });
     await clock.advance(0);
   };
-  return { clock, date, pings, answer, measurement: date.measure() };
+  return { clock, wallClock, pings, answer, measurement: wallClock.measure() };
 }
 
 test('a lost ping is repeated with the next tick, until its voter has answered', async () => {
-  const { clock, date, pings, answer, measurement } = measuring();
+  const { clock, wallClock, pings, answer, measurement } = measuring();
   const askedMs = clock.monotonicMs();
   for (const aheadMs of [60_000, 60_000]) {
-    date.ticked();
+    wallClock.ticked();
     await answer(aheadMs);
   }
   const { lowMs, highMs, ownMs, atMs } = await clock.finish(measurement);
   assert.deepEqual([lowMs - ownMs, highMs - ownMs, atMs], [60_000, 60_000, askedMs]);
-  date.ticked();
+  wallClock.ticked();
   assert.deepEqual(
     pings.map(({ peer }) => peer),
     [2n, 3n, 2n, 3n, 2n],
@@ -45,8 +45,8 @@ test('a lost ping is repeated with the next tick, until its voter has answered',
 });
 
 test('hung voters get a limited number of pings', async () => {
-  const { clock, date, pings, measurement } = measuring();
-  for (let tick = 0; tick < 500; tick += 1) date.ticked();
+  const { clock, wallClock, pings, measurement } = measuring();
+  for (let tick = 0; tick < 500; tick += 1) wallClock.ticked();
   assert.equal(await clock.finish(measurement), null);
   assert.equal(pings.length, 22);
 });

@@ -1,32 +1,32 @@
 import type { CommandBody } from '@quorate/kv';
-import { datedLeasesVersion, givesTtl, needsDate } from '@quorate/kv/internal';
+import { wallClockLeasesVersion, givesTtl, needsWallTime } from '@quorate/kv/internal';
 import { needsOf } from '@quorate/protocol/internal';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import { PendingReads } from '../driver/pending-reads.ts';
-import type { ExpiryDate } from '../time/date-policies.ts';
+import type { ExpiryClock } from '../time/clock-policies.ts';
 
-/** A member may reach its leader but no majority. After so many election timeouts of that it uses its own date. */
+/** A member may reach its leader but no majority. After so many election timeouts of that it uses its own wall-clock time. */
 const waitTimeouts = 2;
 
 /**
- * Dates the writes with a TTL. It holds the first, and those behind it, until the clocks are compared. This member's date may be
- * behind. If the leader fails before it has corrected that, the next one deletes the key at once. A date that is ahead stays in the
+ * Stamps the writes with a TTL. It holds the first, and those behind it, until the clocks are compared. This member's clock may be
+ * behind. If the leader fails before it has corrected that, the next one deletes the key at once. A clock that is ahead stays in the
  * log as the key's former end, and could hide a downtime. So a comparison that one missing answer has split is repeated first.
  */
-export class DateGate implements Feature {
+export class WallTimeGate implements Feature {
   readonly #driver: Driver;
-  readonly #date: ExpiryDate;
+  readonly #wallClock: ExpiryClock;
   readonly #waiting: PendingReads;
   #isOpen = false;
-  /** Since when the date is wanted and a leader is known. Null before the first write that needs it. */
+  /** Since when the wall-clock time is wanted and a leader is known. Null before the first write that needs it. */
   #sinceMs: MonotonicMs | null = null;
 
-  constructor(driver: Driver, date: ExpiryDate) {
+  constructor(driver: Driver, wallClock: ExpiryClock) {
     this.#driver = driver;
-    this.#date = date;
+    this.#wallClock = wallClock;
     this.#waiting = new PendingReads({
       maxCount: driver.options.limits.pendingProposalsMax,
       retryMs: Infinity,
@@ -34,26 +34,27 @@ export class DateGate implements Feature {
   }
 
   prepares(body: CommandBody, call: Call): Promise<void> | null {
-    if (this.#isOpen || (this.#waiting.size === 0 && !this.#lacksDate(body)) || !needsOf(body).date)
+    if (this.#isOpen || (this.#waiting.size === 0 && !this.#lacksWallTime(body)) || !needsOf(body).wallTime)
       return null;
     this.#driver.checkCall(call);
     this.#sinceMs ??= this.#driver.clock.monotonicMs();
-    this.#date.refresh();
+    this.#wallClock.refresh();
     return this.#waiting.add(call);
   }
 
-  /** This host's own date if the clocks could not be compared. The leader corrects a wrong one. */
-  dateOf(body: CommandBody): number | undefined {
+  /** This host's own wall-clock time if the clocks could not be compared. The leader corrects a wrong one. */
+  wallTimeOf(body: CommandBody): number | undefined {
     const { store, clock } = this.#driver;
-    if (!needsDate(body, store) || store.versions.clusterVersion < datedLeasesVersion) return undefined;
+    if (!needsWallTime(body, store) || store.versions.clusterVersion < wallClockLeasesVersion)
+      return undefined;
     // A command that sets no end only judges whether an emptied lease has expired, and no key may end early.
     const setsEnd = body.$case === 'leaseCheckpoint' || givesTtl(body, store);
-    const date = this.#date.now();
-    return Math.max(0, Math.ceil((setsEnd ? date?.latestMs : date?.earliestMs) ?? clock.wallMs()));
+    const wallTime = this.#wallClock.now();
+    return Math.max(0, Math.ceil((setsEnd ? wallTime?.latestMs : wallTime?.earliestMs) ?? clock.wallMs()));
   }
 
   turn(): void {
-    if (this.#waiting.size > 0 && this.#hasDate()) this.#open();
+    if (this.#waiting.size > 0 && this.#hasWallTime()) this.#open();
   }
 
   ticked(nowMs: MonotonicMs): void {
@@ -68,12 +69,12 @@ export class DateGate implements Feature {
     this.#waiting.failAll('stopped', 'the member is stopping');
   }
 
-  #hasDate(): boolean {
-    return this.#date.now() !== null && !this.#date.awaitsVoter;
+  #hasWallTime(): boolean {
+    return this.#wallClock.now() !== null && !this.#wallClock.awaitsVoter;
   }
 
-  #lacksDate(body: CommandBody): boolean {
-    if (this.dateOf(body) === undefined || this.#hasDate()) return false;
+  #lacksWallTime(body: CommandBody): boolean {
+    if (this.wallTimeOf(body) === undefined || this.#hasWallTime()) return false;
     const { core, memberId } = this.#driver;
     return core.configuration.voters.some((id) => id !== memberId);
   }

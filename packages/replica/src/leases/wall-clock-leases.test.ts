@@ -16,9 +16,9 @@ const minuteMs = 60_000;
 const yearMs = 365 * 24 * 60 * minuteMs;
 const call: Call = { deadlineMs: Infinity };
 
-/** By how much the date of each member is ahead. */
+/** By how much the clock of each member is ahead. */
 const aheadMs = new Map<number, number>();
-const dateAheadMs = (member: number): number => aheadMs.get(member) ?? 0;
+const clockAheadMs = (member: number): number => aheadMs.get(member) ?? 0;
 let sleptMs = 0;
 const suspendedMs = (): number => sleptMs;
 
@@ -28,7 +28,7 @@ async function start(
 ): Promise<ReplicaCluster> {
   // A round of lease checkpoints must fit into a request.
   const limits = { requestMaxBytes: 16_384 };
-  const cluster = await ReplicaCluster.start({ members, replication, limits, dateAheadMs, suspendedMs });
+  const cluster = await ReplicaCluster.start({ members, replication, limits, clockAheadMs, suspendedMs });
   const leader = await cluster.awaitLeader();
   await cluster.clock.finish(leader.clusterVersion.raise(call));
   await cluster.clock.advance(50);
@@ -40,13 +40,13 @@ async function put(cluster: ReplicaCluster, key: string, minutes: number): Promi
   return (await cluster.clock.finish(cluster.member(1).leases.putWithTtl(request, minutes * 60, call))).lease;
 }
 
-function moveDates(cluster: ReplicaCluster, ms: number, ids = cluster.ids): void {
-  for (const id of ids) aheadMs.set(Number(id), dateAheadMs(Number(id)) + ms);
+function moveClocks(cluster: ReplicaCluster, ms: number, ids = cluster.ids): void {
+  for (const id of ids) aheadMs.set(Number(id), clockAheadMs(Number(id)) + ms);
 }
 
 async function restartAfter(cluster: ReplicaCluster, ms: number, ids = cluster.ids): Promise<void> {
   for (const id of cluster.ids) await cluster.stop(id);
-  moveDates(cluster, ms);
+  moveClocks(cluster, ms);
   for (const id of ids) await cluster.open(id);
 }
 
@@ -127,7 +127,7 @@ describe('the TTL of a key', () => {
   });
 
   test('keeps its rule if it was set before the raise', async () => {
-    await using cluster = await ReplicaCluster.start({ members: 1, dateAheadMs });
+    await using cluster = await ReplicaCluster.start({ members: 1, clockAheadMs });
     const leader = await cluster.awaitLeader();
     await put(cluster, 'code', 1);
     await put(cluster, 'code', 1);
@@ -154,7 +154,7 @@ describe('the TTL of a key', () => {
     });
   }
 
-  test('passes between short runs, also after the date was set back', async () => {
+  test('passes between short runs, also after the clock was set back', async () => {
     await using cluster = await start(1);
     const sums: number[] = [];
     for (const pauseMs of [0, 40_000, 40_000, -yearMs, 40_000, 40_000]) {
@@ -185,10 +185,10 @@ describe('the TTL of a key', () => {
   });
 
   for (const offsetMs of [yearMs, -yearMs]) {
-    test(`ignores a member whose date is a year ${offsetMs > 0 ? 'ahead' : 'behind'}`, async () => {
+    test(`ignores a member whose clock is a year ${offsetMs > 0 ? 'ahead' : 'behind'}`, async () => {
       await using cluster = await start(3);
       await lead(cluster, 2);
-      moveDates(cluster, offsetMs, cluster.ids.slice(0, 1));
+      moveClocks(cluster, offsetMs, cluster.ids.slice(0, 1));
       await put(cluster, 'code', 1);
       await put(cluster, 'session', 60);
       await cluster.clock.advance(50);
@@ -206,7 +206,7 @@ describe('the TTL of a key', () => {
     [5, 2],
   ] as const) {
     for (const offsetMs of [yearMs, -yearMs]) {
-      const clocks = `${wrong} of ${members} dates a year ${offsetMs > 0 ? 'ahead' : 'behind'}`;
+      const clocks = `${wrong} of ${members} clocks a year ${offsetMs > 0 ? 'ahead' : 'behind'}`;
       for (const how of ['joins', 'starts with the others', 'is not needed'] as const) {
         test(`counts a stop with ${clocks}, when the rest ${how}`, async () => {
           await using cluster = await start(members);
@@ -214,14 +214,14 @@ describe('the TTL of a key', () => {
           await put(cluster, 'session', 60);
           const [first, rest] = [cluster.ids.slice(0, wrong + 1), cluster.ids.slice(wrong + 1)];
           for (const id of cluster.ids) await cluster.stop(id);
-          moveDates(cluster, offsetMs, cluster.ids.slice(0, wrong));
+          moveClocks(cluster, offsetMs, cluster.ids.slice(0, wrong));
           await restartAfter(cluster, 2 * minuteMs, first);
           assert.equal(await keysOf(cluster), offsetMs > 0 ? 'session' : 'code session');
           // The first checkpoint is due after half of the TTL.
           await cluster.clock.advance(1_100);
           await put(cluster, 'new', 1);
           if (how === 'joins') for (const id of rest) await cluster.open(id);
-          else if (how === 'is not needed') moveDates(cluster, -offsetMs, cluster.ids.slice(0, wrong));
+          else if (how === 'is not needed') moveClocks(cluster, -offsetMs, cluster.ids.slice(0, wrong));
           else await restartAfter(cluster, 0);
           await cluster.clock.advance(150);
           assert.equal(await keysOf(cluster), 'new session');
@@ -233,7 +233,7 @@ describe('the TTL of a key', () => {
   }
 
   for (const comparison of ['first', 'next']) {
-    test(`counts a stop if a member whose date is ahead has missed a voter in its ${comparison} comparison`, async () => {
+    test(`counts a stop if a member whose clock is ahead has missed a voter in its ${comparison} comparison`, async () => {
       aheadMs.set(1, 60 * minuteMs);
       await using cluster = await start(3);
       await lead(cluster, 2);
@@ -272,7 +272,7 @@ describe('the TTL of a key', () => {
     assert.equal(Math.round((life?.remainingMs ?? 0) / 1000), 40);
   });
 
-  test('costs an idle cluster no question about the date', async () => {
+  test('costs an idle cluster no question about the wall-clock time', async () => {
     await using cluster = await start(3);
     await put(cluster, 'session', 60);
     await cluster.clock.advance(1_200);
@@ -296,7 +296,7 @@ describe('the TTL of a key', () => {
           if (pause === 'blocked') cluster.clock.block(2 * minuteMs);
           else {
             sleptMs += 2 * minuteMs;
-            moveDates(cluster, 2 * minuteMs);
+            moveClocks(cluster, 2 * minuteMs);
           }
           const member = cluster.member(number);
           if (request === 'read') return assert.equal(await cluster.clock.finish(read(member)), 'session');
@@ -311,14 +311,14 @@ describe('the TTL of a key', () => {
   }
 
   for (const backMs of [yearMs, 1.5 * minuteMs]) {
-    test(`has passed on a host whose date was set back by ${backMs} ms while all were suspended`, async () => {
+    test(`has passed on a host whose clock was set back by ${backMs} ms while all were suspended`, async () => {
       await using cluster = await start(3);
       await lead(cluster, 1);
       await put(cluster, 'session', 60);
       await put(cluster, 'code', 1);
       sleptMs += 2 * minuteMs;
-      moveDates(cluster, 2 * minuteMs);
-      moveDates(cluster, -backMs, cluster.ids.slice(0, 1));
+      moveClocks(cluster, 2 * minuteMs);
+      moveClocks(cluster, -backMs, cluster.ids.slice(0, 1));
       assert.equal(await keysOf(cluster), 'session');
     });
   }
@@ -363,29 +363,29 @@ describe('the TTL of a key', () => {
     assert.equal(member.store.lease(7n)?.id, 7n);
   });
 
-  test('has the date of the majority from the first write on, which keeps its place', async () => {
+  test('has the wall-clock time of the majority from the first write on, which keeps its place', async () => {
     await using cluster = await start(3);
     await lead(cluster, 2);
-    moveDates(cluster, -yearMs, cluster.ids.slice(0, 1));
+    moveClocks(cluster, -yearMs, cluster.ids.slice(0, 1));
     const member = cluster.member(1);
     const request = PutRequest.create({ key: toBytes('code') });
-    const dated = member.leases
+    const withTtl = member.leases
       .putWithTtl(request, 60, call)
       .then(({ lease }) => member.store.lease(lease)?.endDateMs ?? 0);
     const later = member.propose({ $case: 'put', put: { ...request, key: toBytes('later') } }, call);
-    const [endDateMs] = await cluster.clock.finish(Promise.all([dated, later]));
+    const [endDateMs] = await cluster.clock.finish(Promise.all([withTtl, later]));
     assert(endDateMs > cluster.member(2).clock.wallMs());
     assert.equal(member.store.range(RangeRequest.create({ key: request.key })).kvs[0]?.modRevision, 2);
   });
 
   for (const when of ['at a start', 'in a running member']) {
-    test(`stays the same when the date was behind ${when}, and has returned`, async () => {
+    test(`stays the same when the clock was behind ${when}, and has returned`, async () => {
       await using cluster = await start(1);
       await put(cluster, 'code', 1);
       await put(cluster, 'session', 60);
       for (let step = 0; step < 2; step++) {
         if (when === 'at a start') await restartAfter(cluster, -yearMs);
-        else moveDates(cluster, -yearMs);
+        else moveClocks(cluster, -yearMs);
         assert.equal(await keysOf(cluster), 'code session');
         await cluster.clock.advance(50);
       }
@@ -402,7 +402,7 @@ describe('the TTL of a key', () => {
     await put(cluster, 'session', 600);
     await cluster.clock.finish(cluster.member(1).leases.grant(7n, 60, call));
     sleptMs += 480 * minuteMs;
-    moveDates(cluster, 480 * minuteMs);
+    moveClocks(cluster, 480 * minuteMs);
     await put(cluster, 'new', 5);
     await cluster.clock.advance(150);
     assert.equal(await keysOf(cluster), 'new session');
@@ -411,11 +411,11 @@ describe('the TTL of a key', () => {
     assert.equal(await keysOf(cluster), '');
   });
 
-  test('stays the same when the date of a running member is set', async () => {
+  test('stays the same when the clock of a running member is set', async () => {
     await using cluster = await start(1);
     await put(cluster, 'code', 1);
     await put(cluster, 'session', 60);
-    moveDates(cluster, yearMs);
+    moveClocks(cluster, yearMs);
     await cluster.clock.advance(50);
     await restartAfter(cluster, 2 * minuteMs);
     assert.equal(await keysOf(cluster), 'session');

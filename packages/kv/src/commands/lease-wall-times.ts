@@ -1,6 +1,6 @@
 import type { Command } from '@quorate/protocol';
 import { type CommandEffects, type KeyWrite, tellEffects } from '@quorate/protocol/internal';
-import { givesTtl } from './dated-commands.ts';
+import { givesTtl } from './wall-time-commands.ts';
 import { emptiedLeaseOf } from '../leases/emptied-lease-of.ts';
 import { emptiedLeasesVersion } from '../leases/emptied-leases.ts';
 import type { Lease } from '../leases/lease-table.ts';
@@ -13,12 +13,12 @@ type ProposerStore = {
   lease(id: bigint): Lease | undefined;
 };
 
-/** Whether the proposer of a command adds the date. */
-export function needsDate(body: CommandBody, store: ProposerStore): boolean {
+/** Whether the proposer of a command adds the wall-clock time. */
+export function needsWallTime(body: CommandBody, store: ProposerStore): boolean {
   return givesTtl(body, store) || mayUseEmptiedLease(body, store);
 }
 
-/** Whether a command names a lease that may be emptied when the command is applied. Only a date tells if that has expired. */
+/** Whether a command names a lease that may be emptied when the command is applied. Only a wall-clock time tells if that has expired. */
 function mayUseEmptiedLease(body: CommandBody, store: ProposerStore): boolean {
   if (store.versions.clusterVersion < emptiedLeasesVersion || body.$case === 'putMany') return false;
   const use = new EmptiedLeaseUse(body, store);
@@ -38,13 +38,13 @@ class EmptiedLeaseUse implements CommandEffects {
   }
 
   write({ lease = 0n }: KeyWrite): void {
-    this.isPossible ||= lease !== 0n && this.#mayBeDated(lease);
+    this.isPossible ||= lease !== 0n && this.#mayUseWallClock(lease);
   }
 
   endLease(id: bigint): void {
-    // The leader's decision that a lease has expired needs no date.
+    // The leader's decision that a lease has expired needs no wall-clock time.
     const isRevocation = this.#body.$case === 'leaseRevoke' && this.#body.leaseRevoke.expiredInTerm === 0;
-    this.isPossible ||= isRevocation && this.#mayBeDated(id);
+    this.isPossible ||= isRevocation && this.#mayUseWallClock(id);
   }
 
   grantLease(id: bigint): void {
@@ -56,7 +56,7 @@ class EmptiedLeaseUse implements CommandEffects {
   }
 
   /** A lease that the store does not have may be in the log already. */
-  #mayBeDated(id: bigint): boolean {
+  #mayUseWallClock(id: bigint): boolean {
     const lease = this.#store.lease(id);
     return lease === undefined || lease.endDateMs !== undefined;
   }

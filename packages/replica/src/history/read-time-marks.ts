@@ -2,7 +2,7 @@ import type { RevisionSpan, TimeMark } from '@quorate/protocol';
 
 type Mark = Readonly<TimeMark>;
 
-/** When revisions were the latest, the oldest first. Spans do not overlap: a stretch with a wrong date becomes a gap. */
+/** When revisions were the latest, the oldest first. Spans do not overlap: a stretch with a wrong timestamp becomes a gap. */
 export function spansOf(marks: readonly Mark[], nowMs: number): RevisionSpan[] {
   const spans: RevisionSpan[] = [];
   for (const { revision, dateMs } of inOrder(marks.filter((mark) => mark.dateMs <= nowMs))) {
@@ -14,7 +14,7 @@ export function spansOf(marks: readonly Mark[], nowMs: number): RevisionSpan[] {
 }
 
 /**
- * Where the date goes back, some marks before that point contradict some after it. Either the clock was ahead and has returned,
+ * Where the timestamp goes back, some marks before that point contradict some after it. Either the clock was ahead and has returned,
  * or it has fallen behind. The side that lasted longer is believed. A tie keeps the earlier marks, because a write may seem
  * later than it was, but should never seem earlier.
  */
@@ -42,8 +42,8 @@ function inOrder(marks: readonly Mark[]): Mark[] {
 }
 
 /**
- * The newest revision that is known to be `ageMs` old, or else the compacted one. A date in the future says nothing. A young
- * mark protects all later revisions, whatever their dates.
+ * The newest revision that is known to be `ageMs` old, or else the compacted one. A timestamp in the future says nothing. A young
+ * mark protects all later revisions, whatever their timestamps.
  */
 export function revisionOfAge(
   marks: readonly Mark[],
