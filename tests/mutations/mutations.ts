@@ -6,7 +6,7 @@ import { clientMutations } from './client-mutations.ts';
 import { downtimeMutations } from './downtime-mutations.ts';
 import { hedgingMutations } from './hedging-mutations.ts';
 import { healthMutations } from './health-mutations.ts';
-import { historyMutations } from './history-mutations.ts';
+import { timelineMutations } from './timeline-mutations.ts';
 import { incrementMutations } from './increment-mutations.ts';
 import { orderMutations } from './order-mutations.ts';
 import { jobMutations } from './job-mutations.ts';
@@ -65,7 +65,7 @@ export const mutations: readonly Mutation[] = [
   ...authenticationMutations,
   ...tlsMutations,
   ...versionMutations,
-  ...historyMutations,
+  ...timelineMutations,
 ];
 
 /** Throws an AssertionError if there is none of this name. */

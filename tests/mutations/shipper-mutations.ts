@@ -74,8 +74,8 @@ export const shipperMutations: readonly Mutation[] = [
   mutation(
     'backup-ignores-history-ids',
     'a chain with another history id is continued',
-    ['chain-histories', 'historyId !== ownId', 'false'],
-    tests(`${folder}/chain-histories.test.ts`),
+    ['chain-timelines', 'historyId !== ownId', 'false'],
+    tests(`${folder}/chain-timelines.test.ts`),
   ),
   mutation('backup-mixes-keys', 'a chain is continued with another key', [
     'chain-finder',

@@ -41,7 +41,7 @@ test('a client refuses a second cluster, and follows one that was restored from 
   assert.equal(await client.increment('number'), 2);
 });
 
-test('a client of a lone member refuses its empty twin, and status and doctor show both histories', async () => {
+test('a client of a lone member refuses its empty twin, and status and doctor show both timelines', async () => {
   await using cluster = await TestCluster.start({
     members: 1,
     secure: false,

@@ -76,11 +76,11 @@ test('undo a mistake', async () => {
   await isBack();
 
   await member[Symbol.asyncDispose]();
-  await inOtherHistories(guide, `127.0.0.1:${base}`, urls, here(fromBackup));
+  await inOtherTimelines(guide, `127.0.0.1:${base}`, urls, here(fromBackup));
 });
 
-/** The cluster is bootstrapped again, with the same id. A client stays with one history, so each gets a new one. */
-async function inOtherHistories(guide: Guide, endpoints: string, urls: string, fromBackup: string) {
+/** The cluster is bootstrapped again, with the same id. A client stays with one timeline, so each gets a new one. */
+async function inOtherTimelines(guide: Guide, endpoints: string, urls: string, fromBackup: string) {
   await using bootstrapped = guide.start(`quorate serve --data-dir again ${urls}`);
   await using second = new QuorateClient({ endpoints, timeoutMs: 120_000 });
   await eventually('the member serves', () => second.count({ prefix: '' }));

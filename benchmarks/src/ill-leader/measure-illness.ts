@@ -9,7 +9,7 @@ import {
   readLeaderChanges,
   type Recovery,
   recoveryOf,
-  Timeline,
+  AnswerCounts,
 } from '@quorate/bench/internal';
 
 /** A client that puts every 20 ms and keeps a lease alive. `leader` is an index of `endpoints`. */
@@ -47,7 +47,7 @@ export async function measureIllness(
   const endMs = nowMs();
   const leaderChanges = (await readLeaderChanges(witness)) - changesBefore;
   const [{ samples, isLeaseKept }] = await Promise.all([probe.stop(), endFault()]);
-  const answers = new Timeline(faultMs);
+  const answers = new AnswerCounts(faultMs);
   for (const { startMs, latencyMs } of samples) answers.record(startMs + latencyMs);
   const gapMs = answers.longestGap(faultMs, endMs).lengthMs;
   return { ...recoveryOf(samples, faultMs, endMs), gapMs, leaderChanges, isLeaseKept };

@@ -3,7 +3,7 @@ export * from './format/backup-error.ts';
 export * from './format/bucket.ts';
 export * from './format/catalog.ts';
 export * from './format/bootstrap-record.ts';
-export * from './format/history-record.ts';
+export * from './format/timeline-record.ts';
 export * from './format/object-name.ts';
 export * from './format/restore-record.ts';
 export * from './format/sealer.ts';

@@ -24,7 +24,7 @@ export { decodeHeader } from './mvcc/record.ts';
 export { SnapshotDecoder } from './snapshot/snapshot-decoder.ts';
 export { decodeState } from './store-state.ts';
 export { ownOperationsOf, ownOperationsVersion } from './commands/own-operations.ts';
-export { marksMax, Timeline } from './time/timeline.ts';
+export { marksMax, TimeMarkList } from './time/time-mark-list.ts';
 export { historyStartIn } from './commands/history-start.ts';
 export { readSnapshotHead } from './snapshot/snapshot-head.ts';
 export { type SessionWrites, sessionWritesIn } from './sessions/predecessors.ts';

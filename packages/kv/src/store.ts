@@ -311,7 +311,7 @@ export class Store {
     return this.#tables.auth;
   }
 
-  /** The cluster version, the format that follows from it, and the id of the history. */
+  /** The cluster version, the format that follows from it, and the id of the timeline. */
   get versions(): StoreVersions {
     return this.#tables.versions;
   }

@@ -19,13 +19,13 @@ export {
 } from './membership/decide-start.ts';
 export { hasRestoredState, sourcesOf } from './sources-of.ts';
 export {
-  areOfOtherHistories,
+  areOfOtherTimelines,
   claimOf,
   type HistoryClaim,
   type StampedMessage,
   type StampedRequest,
 } from './identity/history-claim.ts';
-export { type HistoryTalk, historyTalkOf } from './identity/history-talk.ts';
+export { type TimelineHandshake, timelineHandshakeOf } from './identity/timeline-handshake.ts';
 export { CallStages, type Stage, type StageSources, type StageTimes } from './timing/call-stages.ts';
 export { logTimes } from './timing/log-times.ts';
 export { LoopStalls } from './timing/loop-stalls.ts';

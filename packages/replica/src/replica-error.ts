@@ -26,7 +26,7 @@ import { carryAdvice, type Wording } from '@quorate/protocol/internal';
  * - `learner`: a learner does not serve this request.
  * - `removed`: the member was removed from its cluster and must not run.
  * - `data-lost`: the member has run before, and its data is gone. It must not run with the same id.
- * - `other-history`: the member's peers have its cluster id and the data of another history. Its own data is unchanged.
+ * - `other-history`: the member's peers have its cluster id and the data of another timeline. Its own data is unchanged.
  * - `inconsistent-data`: log and state machine do not belong together. The member cannot start.
  */
 export const replicaErrorCodes = [

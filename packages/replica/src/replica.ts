@@ -11,9 +11,9 @@ import { Health, type HealthReport } from './health/health.ts';
 import { LeaderSilence } from './health/leader-silence.ts';
 import { HistoryRetention } from './history/history-retention.ts';
 import { RevisionTimes } from './history/revision-times.ts';
-import { HistoryGuard } from './identity/history-guard.ts';
-import { connectWithHistory, type HistoryTalk } from './identity/history-talk.ts';
-import { OwnHistory } from './identity/own-history.ts';
+import { TimelineGuard } from './identity/timeline-guard.ts';
+import { connectWithTimeline, type TimelineHandshake } from './identity/timeline-handshake.ts';
+import { OwnTimeline } from './identity/own-timeline.ts';
 import { refuseRolledBack, RollbackGuard } from './identity/rollback-guard.ts';
 import { Alarms } from './integrity/alarms.ts';
 import { CorruptionCheck } from './integrity/corruption-check.ts';
@@ -75,8 +75,8 @@ export class Replica {
   /** What explains the alarm NOSPACE. */
   readonly largestPrefixes: Pick<LargestPrefixes, 'read'>;
   readonly #driver: Driver;
-  readonly #history: OwnHistory;
-  readonly #historyGuard: HistoryGuard;
+  readonly #timeline: OwnTimeline;
+  readonly #timelineGuard: TimelineGuard;
   readonly #membership: Membership;
   readonly #leadership: Leadership;
   readonly #shipper: Shipper | null;
@@ -93,12 +93,12 @@ export class Replica {
   static async open(options: ReplicaOptions): Promise<Replica> {
     let replica: Replica | null = null;
     let durabilityLog: DurabilityLog | null = null;
-    const history = new OwnHistory(options);
-    const met: HistoryTalk['met'] = (peer, summary, claim) => {
-      if (replica !== null) replica.#historyGuard.met(peer, summary, claim);
+    const history = new OwnTimeline(options);
+    const met: TimelineHandshake['met'] = (peer, summary, claim) => {
+      if (replica !== null) replica.#timelineGuard.met(peer, summary, claim);
     };
     const transport = new SharedTransport((events) =>
-      connectWithHistory(options.connect, events, history, met),
+      connectWithTimeline(options.connect, events, history, met),
     );
     const shared: ReplicaOptions = { ...options, connect: (events) => transport.connect(events) };
     try {
@@ -124,7 +124,7 @@ export class Replica {
     options: ReplicaOptions,
     core: RaftCore,
     durabilityLog: DurabilityLog | null,
-    history: OwnHistory,
+    history: OwnTimeline,
   ) {
     const driver = new Driver(options, core);
     this.#driver = driver;
@@ -157,9 +157,9 @@ export class Replica {
     this.sessions = new SessionService(driver);
     this.fastWrites = new FastWrites(driver, durabilityLog);
     this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0, staleAlarm);
-    this.#history = history;
-    this.#historyGuard = new HistoryGuard(driver, history, staleAlarm);
-    driver.add(this.#historyGuard);
+    this.#timeline = history;
+    this.#timelineGuard = new TimelineGuard(driver, history, staleAlarm);
+    driver.add(this.#timelineGuard);
     driver.add(new RollbackGuard(driver, history, this.#membership));
     this.health = addHealth(driver);
     driver.add(snapshots);
@@ -260,7 +260,7 @@ export class Replica {
   status(): ReplicaStatus {
     const { core, options, store } = this.#driver;
     const { firstIndex, lastIndex } = core.state.log;
-    const { claim } = this.#history;
+    const { claim } = this.#timeline;
     return {
       memberId: options.memberId,
       clusterId: options.clusterId,

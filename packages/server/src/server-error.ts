@@ -22,7 +22,7 @@ import type { StorageErrorCode } from '@quorate/storage';
  * - `unusable-backup`: a file or a variable for `backup-url` is missing or wrong. A bucket that fails only delays a first start.
  * - `backup-exists`: the member has no data, and would bootstrap an empty cluster beside the backup of that cluster.
  * - `removed`: the member was removed from its cluster.
- * - `other-history`: the data directory and the running cluster have two different histories. The data is unchanged.
+ * - `other-history`: the data directory and the running cluster have two different timelines. The data is unchanged.
  * - `start-cancelled`: the start was cancelled.
  *
  * The other codes are those of `StorageError`, for the log or for the engine's files.

@@ -27,7 +27,7 @@ export type Identity = {
   readonly restoredFrom?: readonly bigint[];
   /** How the member was last started: with `force-new-cluster`, and with no other member in its list. */
   readonly lastStart?: { readonly wasForced: boolean; readonly wasListedAlone: boolean };
-  /** The id of the history that the data belongs to, and the log index of its start. Absent until the member knows them. */
+  /** The id of the timeline that the data belongs to, and the log index of its start. Absent until the member knows them. */
   readonly history?: { readonly id: bigint; readonly index: number };
   /** In place of `token`: a hash of the token of the cluster that this member has joined, if a member has told it. */
   readonly tokenHash?: bigint;
@@ -168,7 +168,7 @@ function parseIdentity(text: string, path: string): IdentityFile {
       restoredFrom: restoredFrom.map((id) => parseId(id, 'restoredFrom', path)),
     }),
     ...(fields['lastStart'] === undefined ? {} : { lastStart: parseLastStart(fields['lastStart']) }),
-    ...(history !== undefined && { history: parseHistory(history, path) }),
+    ...(history !== undefined && { history: parseTimeline(history, path) }),
     ...(tokenHash !== undefined && { tokenHash: parseId(tokenHash, 'tokenHash', path) }),
     ...(lostIndex !== undefined && { lostIndex: parseIndex(lostIndex, 'lostIndex', path) }),
     ...(keptEntry !== undefined && { keptEntry: parseKeptEntry(keptEntry, path) }),
@@ -190,7 +190,7 @@ function parseOrigin(value: unknown, path: string): Origin {
   return { sourceId: idOf(sourceId), sourceRevision, startRevision, replaces: replaces.map(idOf) };
 }
 
-function parseHistory(value: unknown, path: string): NonNullable<Identity['history']> {
+function parseTimeline(value: unknown, path: string): NonNullable<Identity['history']> {
   const { id, index } = (value ?? {}) as Record<string, unknown>;
   return { id: parseId(id, 'history', path), index: parseIndex(index, 'history', path) };
 }

@@ -2,7 +2,7 @@
 import { StoreError } from '@quorate/kv';
 import { KeyValue, RangeRequest, RangeResponse } from '@quorate/protocol';
 import type { CallContext } from '../calls/call-context.ts';
-import { tellHistory } from '../calls/history-metadata.ts';
+import { tellHistoryId } from '../calls/history-metadata.ts';
 import type { StatusName } from '../errors/api-error.ts';
 import { range } from '../kv/kv-methods.ts';
 import { headerAt, type Member } from '../member.ts';
@@ -43,7 +43,7 @@ export class IndependentGets {
         call.deadlineMs,
       );
       const response = { header: headerAt(member, member.store.revision), kvs, more: false, count: 0 };
-      const encoded = RangeResponse.encode(tellHistory(member, context, response)).finish();
+      const encoded = RangeResponse.encode(tellHistoryId(member, context, response)).finish();
       this.#end(context, 'ok', kvs.length);
       return encoded;
     } catch (error) {

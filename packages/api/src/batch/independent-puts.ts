@@ -2,7 +2,7 @@
 import type { PutOutcome } from '@quorate/kv';
 import { type PutFailure, type PutManyRequest, PutManyResponse } from '@quorate/protocol';
 import type { CallContext } from '../calls/call-context.ts';
-import { tellHistory } from '../calls/history-metadata.ts';
+import { tellHistoryId } from '../calls/history-metadata.ts';
 import { stampOf } from '../calls/session-metadata.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { execute } from '../execute.ts';
@@ -60,5 +60,5 @@ export async function executePuts(
   });
   pipeline.count(put, 'ok', context, keys.length - failures.length);
   const response = { header: headerAt(member, 0), revisions, failures };
-  return PutManyResponse.encode(tellHistory(member, context, response)).finish();
+  return PutManyResponse.encode(tellHistoryId(member, context, response)).finish();
 }

@@ -3,7 +3,7 @@ import type { Call, Clock } from '@quorate/replica';
 import type { ApiError } from '../errors/api-error.ts';
 import { CallContext, type CallTimes, type IncomingCall } from './call-context.ts';
 import type { Connection } from './fair-pool.ts';
-import { historyKey } from './history-metadata.ts';
+import { historyIdKey } from './history-metadata.ts';
 import type { FormattedCall, WatchFormat } from './watch-format.ts';
 
 /**
@@ -70,7 +70,7 @@ export class StreamContext {
   /** For an operation that is a call of its own. Its client has subtracted the time of the answer from `timeoutMs`. */
   operation(timeoutMs: number | null, startedMs: number): CallContext {
     const metadata = (this.#operationMetadata ??=
-      this.metadata(historyKey) === '0' ? anyHistory : noMetadata);
+      this.metadata(historyIdKey) === '0' ? anyTimeline : noMetadata);
     const incoming = { timeoutMs, signal: this.signal, connection: this.connection, metadata };
     const context = new CallContext(incoming, startedMs, {
       timeoutMaxMs: this.#times.timeoutMaxMs,
@@ -99,5 +99,5 @@ export class StreamContext {
 }
 
 const noMetadata = (): null => null;
-/** Only the operations of a stream that names no history ask for its id. For the others it would be a cost without news. */
-const anyHistory = (name: string): string | null => (name === historyKey ? '0' : null);
+/** Only the operations of a stream that names no timeline ask for its id. For the others it would be a cost without news. */
+const anyTimeline = (name: string): string | null => (name === historyIdKey ? '0' : null);

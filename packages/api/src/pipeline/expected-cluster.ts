@@ -1,5 +1,5 @@
 import type { IncomingCall } from '../calls/call-context.ts';
-import { historyKey } from '../calls/history-metadata.ts';
+import { historyIdKey } from '../calls/history-metadata.ts';
 import { ApiError } from '../errors/api-error.ts';
 import type { Member } from '../member.ts';
 
@@ -8,18 +8,18 @@ const sourcesMax = 16;
 
 /**
  * Refuses a call whose metadata `quorate-cluster` has the id of another cluster, or whose `quorate-history` has that of another
- * history of this cluster. Clients parse the message, and decide by it whether this history has succeeded theirs.
+ * timeline of this cluster. Clients parse the message, and decide by it whether this timeline has succeeded theirs.
  */
 export function checkExpectedCluster(member: Member, caller: Pick<IncomingCall, 'metadata'>): void {
   const cluster = caller.metadata('quorate-cluster');
   if (cluster === null) return;
-  const history = caller.metadata(historyKey);
-  const namesHistory = history !== null && history !== '0';
+  const history = caller.metadata(historyIdKey);
+  const namesTimeline = history !== null && history !== '0';
   const { clusterId, historyId, leader } = member.status();
   const isSameCluster = cluster === clusterId.toString(16);
-  if (isSameCluster && (!namesHistory || history === historyId?.toString(16))) return;
+  if (isSameCluster && (!namesTimeline || history === historyId?.toString(16))) return;
   checkId('quorate-cluster', cluster, 'a cluster id');
-  if (namesHistory) checkId(historyKey, history, '0 or a history id');
+  if (namesTimeline) checkId(historyIdKey, history, '0 or a history id');
   if (isSameCluster && historyId === undefined) {
     // It may only lag behind. But a second bootstrap has no id at first either, and would take the write.
     const message = `quorate: the member knows no history id, and the request is for history ${history}; it is starting or catching up, or belongs to another history with a cluster version below 5`;
@@ -27,7 +27,7 @@ export function checkExpectedCluster(member: Member, caller: Pick<IncomingCall, 
   }
   // Clients that do not ask for the history id cannot parse a message with it.
   const own = describe(clusterId.toString(16), history === null ? undefined : historyId?.toString(16));
-  const expected = describe(cluster, namesHistory ? history : undefined);
+  const expected = describe(cluster, namesTimeline ? history : undefined);
   const origin = describeOrigin(member.restoredFrom ?? null, isSameCluster, leader !== null);
   const message = `quorate: the member belongs to cluster ${own}, not to ${expected}${origin}`;
   throw new ApiError('unavailable', message, 'none');

@@ -6,7 +6,7 @@ import { passedOn } from '@quorate/storage';
 import type { Auditor } from '../audit/audit-event.ts';
 import type { Authentication } from '../auth/authentication.ts';
 import { CallContext, type CallTimes, type IncomingCall, requiresLeader } from '../calls/call-context.ts';
-import { tellHistory } from '../calls/history-metadata.ts';
+import { tellHistoryId } from '../calls/history-metadata.ts';
 import { StreamContext } from '../calls/stream-context.ts';
 import { untilAborted } from '../calls/until-aborted.ts';
 import { ApiError, type StatusName } from '../errors/api-error.ts';
@@ -105,7 +105,11 @@ export class Pipeline {
     let status: Status = 'ok';
     try {
       this.admit(method, false, () => request);
-      const answer = tellHistory(this.#options.member, context, await method.handle(parts, request, context));
+      const answer = tellHistoryId(
+        this.#options.member,
+        context,
+        await method.handle(parts, request, context),
+      );
       const response = method.rpc.response.encode(answer).finish();
       if (response.length <= maxBytes) return response;
       // The words of a client that receives too much.
@@ -209,12 +213,12 @@ export class Pipeline {
         context.stages?.enter('queue');
       }
       try {
-        return encode(method, tellHistory(member, call, await method.handle(parts, request, context)));
+        return encode(method, tellHistoryId(member, call, await method.handle(parts, request, context)));
       } catch (error) {
         if (!access.hasMissedLogin(context.author, error)) throw error;
         await access.identify(method.access, context, context);
         await access.authorize(method.access, context.author, context);
-        return encode(method, tellHistory(member, call, await method.handle(parts, request, context)));
+        return encode(method, tellHistoryId(member, call, await method.handle(parts, request, context)));
       }
     } catch (error) {
       const failure = this.translate(method, error);
@@ -282,7 +286,7 @@ export class Pipeline {
   /** Encodes what the handler of a stream has yielded: one response, or several. */
   #join(method: AnyMethod, call: IncomingCall, yielded: unknown): JoinedMessages {
     const responses: readonly unknown[] = Array.isArray(yielded) ? yielded : [yielded];
-    for (const response of responses) tellHistory(this.#options.member, call, response);
+    for (const response of responses) tellHistoryId(this.#options.member, call, response);
     return JoinedMessages.encode(method.rpc.response, responses);
   }
 

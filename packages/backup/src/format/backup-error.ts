@@ -6,7 +6,7 @@ import { carryAdvice, type Wording } from '@quorate/protocol/internal';
  * - `key`: the key is wrong, absent, or given for an object that is not encrypted.
  * - `newer-format`: a newer release wrote the object.
  * - `moment`: the backup does not have the moment that was asked for.
- * - `ambiguous`: several clusters or histories have that moment.
+ * - `ambiguous`: several clusters or timelines have that moment.
  */
 export type BackupErrorCode = 'damaged' | 'missing' | 'key' | 'newer-format' | 'moment' | 'ambiguous';
 

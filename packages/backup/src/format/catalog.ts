@@ -1,6 +1,6 @@
 import type { Bucket, ListedObject } from './bucket.ts';
 import { parseBootstrapRecord } from './bootstrap-record.ts';
-import { historyOf, type HistoryRecord, isCheckedRecord, parseHistoryRecord } from './history-record.ts';
+import { timelineOf, type TimelineRecord, isCheckedRecord, parseTimelineRecord } from './timeline-record.ts';
 import {
   type BackupObject,
   type ChainId,
@@ -116,14 +116,14 @@ export async function catalogOf(
   type Found = { id: ChainId; snapshots: SnapshotObject[]; segments: SegmentObject[]; sizeBytes: number };
   const found = new Map<string, Found>();
   const restores: RestoreRecord[] = [];
-  const histories: HistoryRecord[] = [];
+  const timelines: TimelineRecord[] = [];
   let unknownObjects = 0;
   for await (const { name, sizeBytes } of listing) {
     const object = parseObjectName(name);
     if (object === null) {
-      const [restore, history] = [parseRecordName(name), parseHistoryRecord(name)];
+      const [restore, history] = [parseRecordName(name), parseTimelineRecord(name)];
       if (restore !== null) restores.push(restore);
-      else if (history !== null) histories.push(history);
+      else if (history !== null) timelines.push(history);
       else if (parseBootstrapRecord(name) === null && !isCheckedRecord(name)) unknownObjects += 1;
       continue;
     }
@@ -136,7 +136,7 @@ export async function catalogOf(
   }
   const chains = [...found.values()].map(({ id, snapshots, segments, sizeBytes }) => ({
     ...id,
-    historyId: historyOf(histories, id),
+    historyId: timelineOf(timelines, id),
     ...spansOf(snapshots, segments),
     sizeBytes,
   }));

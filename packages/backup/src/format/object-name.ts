@@ -1,6 +1,6 @@
 import { crc32 } from '@quorate/storage/internal';
 
-/** One history of one cluster. */
+/** One timeline of one cluster. */
 export type ChainId = {
   readonly clusterId: bigint;
   /** See `newChainName`. */
@@ -62,7 +62,7 @@ export function chainStartMs(chain: string): number {
   return parseObjectName(chainPrefix({ clusterId: 0n, chain }, 'snapshot') + snapshot)?.wallMs ?? Number.NaN;
 }
 
-/** The last 24 bits in the name of a chain that replaces another of the same history. */
+/** The last 24 bits in the name of a chain that replaces another of the same timeline. */
 export function replacementCheck(replaced: string, startMs: number): number {
   return crc32(`${replaced} ${startMs}`) % 2 ** 24;
 }

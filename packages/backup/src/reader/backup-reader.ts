@@ -12,7 +12,7 @@ import {
   offer,
   spansByAge,
   type Target,
-  withinHistory,
+  withinTimeline,
 } from './choose-span.ts';
 import { throwIfExpired } from './explain-expiry.ts';
 import { precisionMs } from './legacy/logged-times.ts';
@@ -78,7 +78,7 @@ export class BackupReader {
     target: Target & { readonly kind: 'time' },
   ): Promise<Moment> {
     const place = chooseSpan(chains, target);
-    const own = withinHistory(chains, place.chain);
+    const own = withinTimeline(chains, place.chain);
     const { index, revision, wallMs } = await stateAtTime(this.source, own, place, target.wallMs).catch(
       (error: unknown) => {
         if (error instanceof BackupError && (error.code === 'key' || error.code === 'moment')) throw error;

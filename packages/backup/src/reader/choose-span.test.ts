@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { catalogOf } from '../format/catalog.ts';
-import { historyRecordName } from '../format/history-record.ts';
+import { timelineRecordName } from '../format/timeline-record.ts';
 import { newChainName, objectName, replacementCheck } from '../format/object-name.ts';
 import { chooseSpan, gapsOf, stateAfterGap } from './choose-span.ts';
 
@@ -42,7 +42,7 @@ test('a chain without a snapshot is no gap if the backup has passed it, though i
     const ahead = { ...segment, firstIndex: 6, index: 10, revision: 8, wallMs: 12_000 };
     const back = { ...segment, firstIndex: 11, index: 20, revision: 12, wallMs: 2000 };
     const records = historyIds.map((historyId, at) =>
-      historyRecordName({ ...[old, abandoned][at], historyId }),
+      timelineRecordName({ ...[old, abandoned][at], historyId }),
     );
     const names = [...[old, ahead, back, abandoned].map(objectName), ...records].toSorted();
     const { chains } = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
@@ -68,14 +68,14 @@ async function twoChains(revision: number, historyIds: readonly bigint[]) {
     { ...old, revision },
     { ...underSlowClock, wallMs: 9500 },
   ];
-  const records = historyIds.map((historyId, at) => historyRecordName({ ...snapshots[at], historyId }));
+  const records = historyIds.map((historyId, at) => timelineRecordName({ ...snapshots[at], historyId }));
   const names = [...snapshots.map(objectName), ...records].toSorted();
   const catalog = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
   assert.equal(catalog.unknownObjects, 0);
   return catalog.chains;
 }
 
-test('a restore does not choose between two histories, even if one seems to continue the other', async () => {
+test('a restore does not choose between two timelines, even if one seems to continue the other', async () => {
   const newest = { kind: 'newest' } as const;
   for (const ids of [[], [0xan], [0xan, 0xan]])
     assert.equal(chooseSpan(await twoChains(12, ids), newest).span.end.index, 20);
@@ -86,7 +86,7 @@ test('a restore does not choose between two histories, even if one seems to cont
   assert.throws(() => chooseSpan(chains, { kind: 'time', wallMs: 9200 }), /in a gap/);
 });
 
-test('a history without a write is no rival, and leaves no gap before the next', async () => {
+test('a timeline without a write is no rival, and leaves no gap before the next', async () => {
   const chains = await twoChains(1, [0xan, 0xbn]);
   assert.equal(chooseSpan(chains, { kind: 'newest' }).chain.historyId, 0xbn);
   assert.deepEqual(gapsOf(chains[1], chains), []);

@@ -1,7 +1,7 @@
 import { type Advice, advice, flag, flags } from '@quorate/protocol/internal';
 import { BackupError } from '../format/backup-error.ts';
 import type { Catalog, Chain, Span } from '../format/catalog.ts';
-import { haveOtherHistories } from '../format/history-record.ts';
+import { haveOtherTimelines } from '../format/timeline-record.ts';
 import { chainStartMs, clockToleranceMs, type LogTimeMark, replaces } from '../format/object-name.ts';
 
 /** What to restore. `index` is that of a log entry, which tells states of one revision apart. */
@@ -11,7 +11,7 @@ export type Target =
   | { readonly kind: 'revision'; readonly revision: number }
   | { readonly kind: 'index'; readonly index: number };
 
-/** Narrows a bucket that has several clusters or histories. */
+/** Narrows a bucket that has several clusters or timelines. */
 export type ChainFilter = { readonly clusterId?: bigint | undefined; readonly chain?: string | undefined };
 
 export type ChainSpan = { readonly chain: Chain; readonly span: Span };
@@ -60,12 +60,12 @@ export function inGap(chains: readonly Chain[], wallMs: number): BackupError {
  * wait for their removal.
  */
 export function gapsOf(chain: Chain, all: readonly Chain[] = []): readonly string[] {
-  return [...gapBefore(chain, withinHistory(all, chain)), ...gapsWithin(chain)];
+  return [...gapBefore(chain, withinTimeline(all, chain)), ...gapsWithin(chain)];
 }
 
-/** Leaves out the chains whose id shows that they are of another history than `own`. */
-export function withinHistory(chains: readonly Chain[], own: Chain): readonly Chain[] {
-  return chains.filter((chain) => !haveOtherHistories(chain, own));
+/** Leaves out the chains whose id shows that they are of another timeline than `own`. */
+export function withinTimeline(chains: readonly Chain[], own: Chain): readonly Chain[] {
+  return chains.filter((chain) => !haveOtherTimelines(chain, own));
 }
 
 function gapBefore({ clusterId, chain, spans }: Chain, all: readonly Chain[]): readonly string[] {
@@ -124,7 +124,7 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
   const spans = spansByAge(chains);
   const having = spans.filter(({ chain, span: { start, end } }, at) => {
     if (compareMark(start, target) > 0) return false;
-    const next = spans.find((later, laterAt) => laterAt > at && !haveOtherHistories(later.chain, chain))?.span
+    const next = spans.find((later, laterAt) => laterAt > at && !haveOtherTimelines(later.chain, chain))?.span
       .start;
     // If nothing was written between two spans, as around a change of the key, the first lasts until the second begins.
     const isJoined = next?.revision === end.revision && next.index >= end.index;
@@ -139,17 +139,17 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
     throw new BackupError('missing', 'the backup has no snapshot, so nothing can be restored');
   // A new leader may have continued the chain that the old one had just replaced.
   const newest = spans
-    .filter(({ chain }) => isSameHistory(chain, last.chain, chains))
+    .filter(({ chain }) => isSameTimeline(chain, last.chain, chains))
     .reduce((a, b) => (b.span.end.index > a.span.end.index ? b : a), last);
   const isAfter = spans.every(({ span }) => compareMark(span.end, target) < 0);
   if (isAfter) expectNothingLater(chains, newest);
   if (isAfter && (target.kind === 'newest' || target.kind === 'time')) {
     // A cluster that was bootstrapped again or copied has the same cluster id, and its chain is the newest. Without history ids,
-    // or with equal ones, only revisions and timestamps show that. A history without a write has nothing to lose.
+    // or with equal ones, only revisions and timestamps show that. A timeline without a write has nothing to lose.
     const { start } = newest.chain.spans[0] ?? newest.span;
     const skewMs = target.kind === 'time' ? clockToleranceMs : clockSkewMs;
     const rivals = spans.filter(({ chain, span: { end } }) =>
-      haveOtherHistories(chain, newest.chain)
+      haveOtherTimelines(chain, newest.chain)
         ? end.revision > 1
         : end.revision > start.revision || end.wallMs > start.wallMs + skewMs,
     );
@@ -170,21 +170,21 @@ export function spansAfter(chains: readonly Chain[], place: ChainSpan): readonly
   return spans.slice(spans.indexOf(place.span) + 1);
 }
 
-/** The spans that may hold the history of one, itself among them, in the order of their entries. */
+/** The spans that may hold the timeline of one, itself among them, in the order of their entries. */
 export function spansAround(chains: readonly Chain[], place: ChainSpan): readonly ChainSpan[] {
   const { chain: own, span } = place;
-  // A chain may continue one that it does not name. If their indexes contradict their ages, they are of two histories.
+  // A chain may continue one that it does not name. If their indexes contradict their ages, they are of two timelines.
   const isInOrder = ({ chain, span: { start } }: ChainSpan): boolean =>
     chain.chain < own.chain ? start.index < span.start.index : start.index >= span.start.index;
-  return spansByAge(withinHistory(chains, own))
-    .filter((other) => isInOrder(other) || isSameHistory(other.chain, own, chains))
+  return spansByAge(withinTimeline(chains, own))
+    .filter((other) => isInOrder(other) || isSameTimeline(other.chain, own, chains))
     .toSorted((a, b) => a.span.start.index - b.span.start.index);
 }
 
 /** `spansAround`, without those of a copy of the cluster, which has other entries at the same indexes. */
 export function spansOfOneLog(chains: readonly Chain[], place: ChainSpan): readonly ChainSpan[] {
   return spansAround(chains, place).filter(
-    ({ chain }) => isSameHistory(chain, place.chain, chains) || !shareEntries(chain, place.chain),
+    ({ chain }) => isSameTimeline(chain, place.chain, chains) || !shareEntries(chain, place.chain),
   );
 }
 
@@ -192,7 +192,8 @@ export function spansOfOneLog(chains: readonly Chain[], place: ChainSpan): reado
 export function stateAfterGap(chains: readonly Chain[], place: ChainSpan): Span['start'] | undefined {
   // A new leader may have continued the chain that this one had replaced.
   const continued = spansByAge(chains).find(
-    ({ chain, span }) => span.start.index > place.span.end.index && isSameHistory(chain, place.chain, chains),
+    ({ chain, span }) =>
+      span.start.index > place.span.end.index && isSameTimeline(chain, place.chain, chains),
   );
   const next = (spansAfter(chains, place)[0] ?? continued?.span)?.start;
   if (next === undefined) expectNothingLater(chains, place);
@@ -200,9 +201,9 @@ export function stateAfterGap(chains: readonly Chain[], place: ChainSpan): Span[
 }
 
 /** Whether two chains descend from one, and were not both written for longer than a change of the leader explains. */
-function isSameHistory(one: Chain, other: Chain, all: readonly Chain[]): boolean {
+function isSameTimeline(one: Chain, other: Chain, all: readonly Chain[]): boolean {
   if (one === other) return true;
-  if (haveOtherHistories(one, other)) return false;
+  if (haveOtherTimelines(one, other)) return false;
   const rootOf = ({ chain }: Chain): string =>
     all.reduceRight((later, older) => (replaces(later, older.chain) ? older.chain : later), chain);
   if (rootOf(one) !== rootOf(other)) return false;
@@ -226,7 +227,7 @@ function unrivalled(
 ): ChainSpan {
   const chains = [...new Set([...others, found].map(({ chain }) => chain))];
   const rivals = chains.filter((chain) => chain !== found.chain);
-  if (rivals.every((chain) => isSameHistory(chain, found.chain, all))) {
+  if (rivals.every((chain) => isSameTimeline(chain, found.chain, all))) {
     if (target.kind !== 'time' || rivals.every((chain) => shareEntries(chain, found.chain))) return found;
     throw new BackupError(
       'moment',
@@ -242,9 +243,9 @@ function unrivalled(
 /** Throws a BackupError `missing` if there are entries after a span that no snapshot leads to. */
 export function expectNothingLater(chains: readonly Chain[], { chain, span }: ChainSpan): void {
   const { end } = span;
-  // The timestamps of a span may go back, so its end need not have the latest. Another history does not show what has passed.
+  // The timestamps of a span may go back, so its end need not have the latest. Another timeline does not show what has passed.
   const isPassed = (other: Chain, segment: LogTimeMark): boolean =>
-    (haveOtherHistories(other, chain) ? [] : [...span.snapshots, ...span.segments]).some(
+    (haveOtherTimelines(other, chain) ? [] : [...span.snapshots, ...span.segments]).some(
       ({ index, revision, wallMs }) =>
         index >= segment.index && revision >= segment.revision && wallMs >= segment.wallMs,
     );

@@ -59,7 +59,7 @@ export class Replay {
     this.#reached = snapshot;
   }
 
-  /** Applies the entries through `to`. Rejects with a BackupError if they are not one history that ends there. */
+  /** Applies the entries through `to`. Rejects with a BackupError if they are not one timeline that ends there. */
   async advance(to: ChainPoint): Promise<void> {
     let at = this.#reached;
     if (at === null) throw new RangeError('a snapshot comes first');
@@ -79,7 +79,7 @@ export class Replay {
           `the object ${objectName(object)} is of another history than its neighbours`,
         );
       }
-      this.#noteOtherHistory(segment, others);
+      this.#noteOtherTimeline(segment, others);
       await this.#apply(segment, end.index);
       this.#reached = at = end;
       this.#observer.progress((at.index - from) / (to.index - from), 'applying changes');
@@ -97,7 +97,7 @@ export class Replay {
     );
   }
 
-  #noteOtherHistory(segment: ReadSegment, others: readonly SegmentObject[]): void {
+  #noteOtherTimeline(segment: ReadSegment, others: readonly SegmentObject[]): void {
     const { firstIndex, index } = segment.object;
     const foreign = others.find(
       (other) =>

@@ -28,7 +28,7 @@ test('the log says which member has the newest snapshot', async () => {
   assert.equal(await choose({ [day(1)]: 5, [day(2)]: 9, [day(3)]: 9, [day(4, 'n2')]: 7 }), day(3));
 });
 
-test('a folder with two histories, or none, is refused', async () => {
+test('a folder with two timelines, or none, is refused', async () => {
   await assert.rejects(choose({ [day(1)]: 9, [day(2)]: 2 }), /later timestamp but a shorter log/);
   await assert.rejects(choose({ [day(1)]: 9, [day(2, 'other')]: 2 }), /another cluster/);
   await assert.rejects(choose({}), { code: 'missing' });

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type FileSystem, StorageError } from '@quorate/storage';
 import { BackupError } from '../format/backup-error.ts';
-import { haveOtherHistories } from '../format/history-record.ts';
+import { haveOtherTimelines } from '../format/timeline-record.ts';
 import { openBackupFile } from './backup-file.ts';
 import { listIfDirectory } from './etcd-backup.ts';
 import { type FileHead, readFileHead } from './file-head.ts';
@@ -35,11 +35,11 @@ export async function chooseSnapshot(fileSystem: FileSystem, path: string): Prom
       damaged.set(name, error);
     }
   }
-  // A cluster may be bootstrapped again beside a history without a write, which has nothing to restore.
+  // A cluster may be bootstrapped again beside a timeline without a write, which has nothing to restore.
   const isVoid = (one: Candidate): boolean =>
     one.revision === 1 &&
     all.some(
-      (other) => other.clusterId === one.clusterId && other.revision !== 1 && haveOtherHistories(one, other),
+      (other) => other.clusterId === one.clusterId && other.revision !== 1 && haveOtherTimelines(one, other),
     );
   const whole = all.filter((one) => !isVoid(one)).sort((a, b) => a.index - b.index);
   const newest = whole.at(-1);
@@ -55,11 +55,11 @@ export async function chooseSnapshot(fileSystem: FileSystem, path: string): Prom
   const rival = whole.findLast(
     (one) =>
       one.clusterId !== newest.clusterId ||
-      haveOtherHistories(one, newest) ||
+      haveOtherTimelines(one, newest) ||
       isStampedAfter(one.name, newest.name),
   );
   if (rival === undefined) return join(path, newest.name);
-  const difference = haveOtherHistories(rival, newest)
+  const difference = haveOtherTimelines(rival, newest)
     ? 'is of another history'
     : 'has a later timestamp but a shorter log';
   const reason = rival.clusterId === newest.clusterId ? difference : 'is of another cluster';

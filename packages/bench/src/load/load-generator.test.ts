@@ -4,7 +4,7 @@ import { ManualClock } from '@quorate/client/testing';
 import { workloads } from '../workload/mixes.ts';
 import { Workload } from '../workload/workload.ts';
 import { LoadGenerator, type Target } from './load-generator.ts';
-import { Timeline } from './timeline.ts';
+import { AnswerCounts } from './answer-counts.ts';
 
 /** Answers requests when the test says so. */
 class SlowTarget implements Target {
@@ -31,7 +31,7 @@ function prepare(): { clock: ManualClock; target: SlowTarget; load: LoadGenerato
   const clock = new ManualClock();
   const target = new SlowTarget();
   const workload = new Workload({ mix: workloads.put, keys: 10, seed: 1 });
-  const timeline = new Timeline(clock.nowMs());
+  const timeline = new AnswerCounts(clock.nowMs());
   return { clock, target, load: new LoadGenerator({ target, clock, workload, timeline }) };
 }
 

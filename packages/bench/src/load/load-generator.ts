@@ -1,7 +1,7 @@
 import type { Clock } from '@quorate/client';
 import type { Operation, Workload } from '../workload/workload.ts';
 import { type LoadFigures, Measurement } from './measurement.ts';
-import type { Timeline } from './timeline.ts';
+import type { AnswerCounts } from './answer-counts.ts';
 
 /** What the load is for: a cluster, or a simulated one. */
 export type Target = {
@@ -29,7 +29,7 @@ export class LoadGenerator {
   readonly #target: Target;
   readonly #workload: Workload;
   readonly #clock: Clock;
-  readonly #timeline: Timeline;
+  readonly #timeline: AnswerCounts;
   /** Clients, or single requests of a schedule. */
   readonly #running = new Set<Promise<void>>();
   #cancelTimer: () => void = () => undefined;
@@ -40,7 +40,7 @@ export class LoadGenerator {
     readonly target: Target;
     readonly workload: Workload;
     readonly clock: Clock;
-    readonly timeline: Timeline;
+    readonly timeline: AnswerCounts;
   }) {
     this.#target = parts.target;
     this.#workload = parts.workload;

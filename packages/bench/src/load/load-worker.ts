@@ -6,7 +6,7 @@ import { Workload, type WorkloadOptions } from '../workload/workload.ts';
 import { ClusterTarget, type ClusterTargetOptions } from './cluster-target.ts';
 import { LoadGenerator, type Pace } from './load-generator.ts';
 import type { LoadFigures } from './measurement.ts';
-import { Timeline } from './timeline.ts';
+import { AnswerCounts } from './answer-counts.ts';
 
 /** The part of a load that one thread makes. */
 export type ThreadPlan = ClusterTargetOptions & {
@@ -40,7 +40,7 @@ async function main(): Promise<void> {
     target,
     clock,
     workload: new Workload(plan.workload),
-    timeline: new Timeline(startMs, buffer),
+    timeline: new AnswerCounts(startMs, buffer),
   });
   const report = (message: ThreadReport): void => port.postMessage(message);
   let utilization = performance.eventLoopUtilization();

@@ -6,7 +6,7 @@ import type { Pace } from './load-generator.ts';
 import { LoadThread, type ThreadFigures } from './load-thread.ts';
 import { forEachKind, type LoadFigures } from './measurement.ts';
 import { mergeErrors } from './request-errors.ts';
-import { Timeline } from './timeline.ts';
+import { AnswerCounts } from './answer-counts.ts';
 
 export type LoadPlan = ClusterTargetOptions & {
   readonly mix: Mix;
@@ -29,10 +29,10 @@ export type LoadResult = LoadFigures & {
 /** A load on a cluster, from its start until it is stopped. Threads of their own make it, so that nothing delays it. */
 export class Load implements AsyncDisposable {
   /** All answers since the start. */
-  readonly timeline: Timeline;
+  readonly timeline: AnswerCounts;
   readonly #threads: readonly LoadThread[];
 
-  private constructor(timeline: Timeline, threads: readonly LoadThread[]) {
+  private constructor(timeline: AnswerCounts, threads: readonly LoadThread[]) {
     this.timeline = timeline;
     this.#threads = threads;
   }
@@ -41,7 +41,7 @@ export class Load implements AsyncDisposable {
   static async start(plan: LoadPlan): Promise<Load> {
     const { mix, keys, seed, pace } = plan;
     const threads = pace.kind === 'clients' ? Math.min(plan.threads, pace.clients) : plan.threads;
-    const timeline = new Timeline(nowMs());
+    const timeline = new AnswerCounts(nowMs());
     const { startMs, buffer } = timeline;
     const load = new Load(
       timeline,

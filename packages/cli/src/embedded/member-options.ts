@@ -113,7 +113,7 @@ export type BackupMoment = {
   readonly index?: number;
   /** The id of a cluster in hexadecimal, if the backup has several. */
   readonly cluster?: string;
-  /** The name of a history, if the backup has several. */
+  /** The name of a timeline, if the backup has several. */
   readonly chain?: string;
   /** As in `RestoreOptions`. */
   readonly bumpRevision?: number;

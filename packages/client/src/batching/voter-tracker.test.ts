@@ -28,7 +28,7 @@ test('the connection to a voter that was replaced is closed and forgotten', asyn
   assert.deepEqual(closed, ['n3:2379', 'n2:2379', 'n4:2379']);
 });
 
-test('the streams to the voters are opened again for another history', async () => {
+test('the streams to the voters are opened again for another timeline', async () => {
   const voters = new ScriptedVoters();
   const settings = toSettings({ endpoints: 'n1:2379', connect: ({ address }) => voters.connect(address) });
   const tracker = new VoterTracker(new Caller(settings));

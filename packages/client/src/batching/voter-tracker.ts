@@ -36,7 +36,7 @@ export class VoterTracker {
   /** The routes from which the voters have their other connections. */
   #routes: readonly Route[] = [];
   #voters: Voters | null = null;
-  /** The history that the streams of the voters name. */
+  /** The timeline that the streams of the voters name. */
   #historyId: bigint | undefined = undefined;
   #describing: Promise<void> | null = null;
   #nextDescriptionMs = Number.NEGATIVE_INFINITY;
@@ -115,7 +115,7 @@ export class VoterTracker {
     this.ready();
   }
 
-  /** Two histories can have the same voters, and their acknowledgements must not add up. */
+  /** Two timelines can have the same voters, and their acknowledgements must not add up. */
   #reopen(voters: Voters): void {
     this.#historyId = this.#settings.login.historyId;
     this.#voters = { ...voters, streams: voters.streams.map((stream) => stream.replace()) };

@@ -14,7 +14,7 @@ import type { CallKind } from '../transport/call-failure.ts';
 import type { CallOptions } from './call-options.ts';
 import { integer, type Settings } from '../client-options.ts';
 import type { WriteId } from '../sessions/client-session.ts';
-import { type History, noHistory } from '../endpoints/cluster-guard.ts';
+import { type Timeline, noHistory } from '../endpoints/cluster-guard.ts';
 import type { UnaryMethod } from '../transport/ask-once.ts';
 import type { UnaryAnswer, UnaryAttempt } from '../transport/connection.ts';
 import type { Sendable } from '../endpoints/sendable.ts';
@@ -34,8 +34,8 @@ export type UnaryCall<Request, Response> = {
   readonly to: 'leader' | 'any' | Route;
   /** By which it travels on the stream of operations, for a method that not every member has there. */
   readonly operation?: OperationMethod | undefined;
-  /** The history whose revisions the request names. After a restore it is not retried, and rejects with `conflict`. */
-  readonly readIn?: History | undefined;
+  /** The timeline whose revisions the request names. After a restore it is not retried, and rejects with `conflict`. */
+  readonly readIn?: Timeline | undefined;
 };
 
 /** When a call ends, by the client's clock, and how much time it had at first. */
@@ -79,7 +79,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
   readonly retryMinMs: number;
   readonly trace: TracedCall | null;
   readonly signal: AbortSignal | undefined;
-  readonly readIn: History | undefined;
+  readonly readIn: Timeline | undefined;
   readonly isOperation: boolean;
   /** A call about the member at one endpoint is how tools find out that endpoints belong to different clusters. */
   readonly isForAnyCluster: boolean;
@@ -90,7 +90,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
   ticket: WriteTicket | null = null;
   /** The last attempt that may have had an effect, or null. */
   uncertain: QuorateError | null = null;
-  /** The history that the client had when it sent the latest attempt. */
+  /** The timeline that the client had when it sent the latest attempt. */
   named = noHistory;
   /** The latest answer, if `headerOf` could decode it. */
   #response: Response | null = null;

@@ -113,7 +113,7 @@ export class Sender implements LegSender {
 
   /**
    * Sends a request, and copies of it to other members if this one is silent. Never throws, because the call would keep
-   * its slot. Rejects only if a connection has a fault, or if the request is for a history that the client has left.
+   * its slot. Rejects only if a connection has a fault, or if the request is for a timeline that the client has left.
    */
   send(request: Sendable, route: Route): Promise<Delivery> {
     this.#trail.note(request, route);

@@ -3,39 +3,39 @@ import type { Endpoint } from '../transport/endpoint.ts';
 import { otherCluster, toFailure, type TransportFailure } from '../transport/transport-failure.ts';
 import type { Login } from '../sessions/login.ts';
 
-/** A history of a cluster, as a response header names it. Servers tell no history id below cluster version 5. */
-export type History = { readonly clusterId: bigint; historyId?: bigint | undefined };
+/** A timeline of a cluster, as a response header names it. Servers tell no history id below cluster version 5. */
+export type Timeline = { readonly clusterId: bigint; historyId?: bigint | undefined };
 
 /** What requests name before the first answer. */
-export const noHistory: History = { clusterId: 0n, historyId: undefined };
+export const noHistory: Timeline = { clusterId: 0n, historyId: undefined };
 
-/** The number of former histories that a client remembers. */
+/** The number of former timelines that a client remembers. */
 const formerMax = 64;
 
 /** See `checkExpectedCluster` of the API. */
 const restoredPattern =
   /cluster ([0-9a-f]{1,16})(?: with history ([0-9a-f]{1,16}))?, not to [\w ]+; it was restored(?: from (.*))?$/;
 
-/** Whether two histories differ in an id that both have. */
-export function areDifferent(one: History, other: History): boolean {
+/** Whether two timelines differ in an id that both have. */
+export function areDifferent(one: Timeline, other: Timeline): boolean {
   if (one.clusterId === 0n || other.clusterId === 0n) return false;
   if (one.clusterId !== other.clusterId) return true;
   return one.historyId !== undefined && other.historyId !== undefined && one.historyId !== other.historyId;
 }
 
 /**
- * Keeps a client with the history that answered it first. Requests name its cluster id and its history id, and a member of
- * another history refuses them. A cluster that is upgraded gets its history id later, and the first answer with one sets it.
+ * Keeps a client with the timeline that answered it first. Requests name its cluster id and its history id, and a member of
+ * another timeline refuses them. A cluster that is upgraded gets its history id later, and the first answer with one sets it.
  *
  * The client moves on to a cluster that was restored from its own, or that was restored from anything and answers at an endpoint
  * where its own did. etcd and earlier releases refuse nothing and tell no origin, so for them the endpoint alone decides. A client
- * never returns to a history that it has left.
+ * never returns to a timeline that it has left.
  */
 export class ClusterGuard {
   readonly #login: Login;
-  /** The endpoints at which the client's history, or a former one, has answered. */
+  /** The endpoints at which the client's timeline, or a former one, has answered. */
   readonly #proven = new WeakSet<Endpoint>();
-  #former: readonly History[] = [];
+  #former: readonly Timeline[] = [];
   #current = noHistory;
   #moves = 0;
   #generation = 0;
@@ -45,7 +45,7 @@ export class ClusterGuard {
   }
 
   /**
-   * Rises with the first answer of a history to which the client has moved. Leases, client sessions and the revisions of
+   * Rises with the first answer of a timeline to which the client has moved. Leases, client sessions and the revisions of
    * watches are valid only in the generation in which they began.
    */
   get generation(): number {
@@ -53,7 +53,7 @@ export class ClusterGuard {
   }
 
   /** What a request names if it is sent now. */
-  get current(): History {
+  get current(): Timeline {
     const { clusterId, historyId } = this.#login;
     if (this.#current.clusterId !== clusterId || this.#current.historyId !== historyId)
       this.#current = { clusterId, historyId };
@@ -64,7 +64,7 @@ export class ClusterGuard {
    * Returns null if an answer with this header may be used, and else the failure that replaces it. `named` is what the request
    * named. The results of operations do not repeat a history id that their stream has named, so this completes the header.
    */
-  check(endpoint: Endpoint, header: History | undefined, named = this.current): TransportFailure | null {
+  check(endpoint: Endpoint, header: Timeline | undefined, named = this.current): TransportFailure | null {
     if (header === undefined || header.clusterId === 0n) return null;
     const login = this.#login;
     const own = (login.clusterId ||= header.clusterId);
@@ -80,7 +80,7 @@ export class ClusterGuard {
     return null;
   }
 
-  /** Follows the history of a member that has refused a request, if it succeeds the client's own. */
+  /** Follows the timeline of a member that has refused a request, if it succeeds the client's own. */
   noteFailure(endpoint: Endpoint, { details }: TransportFailure): void {
     const match = details.startsWith(otherCluster) ? restoredPattern.exec(details) : null;
     if (match === null) return;
@@ -91,7 +91,7 @@ export class ClusterGuard {
     this.#follow(endpoint, { clusterId: BigInt(`0x${cluster}`), historyId });
   }
 
-  #follow({ address }: Endpoint, next: History): void {
+  #follow({ address }: Endpoint, next: Timeline): void {
     const login = this.#login;
     const own = this.current;
     const known = [...this.#former, own];
@@ -107,6 +107,6 @@ export class ClusterGuard {
   }
 }
 
-function describe({ clusterId, historyId }: History): string {
+function describe({ clusterId, historyId }: Timeline): string {
   return clusterId.toString(16) + (historyId === undefined ? '' : ` with history ${historyId.toString(16)}`);
 }

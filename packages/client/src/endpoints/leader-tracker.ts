@@ -19,8 +19,8 @@ export class LeaderTracker {
   readonly #endpoints: EndpointSet;
   readonly #settings: Settings;
   #term = 0;
-  /** The history whose term that is. */
-  #history = noHistory;
+  /** The timeline whose term that is. */
+  #timeline = noHistory;
   #leader: Route | null = null;
   #search: Promise<void> | null = null;
   #nextSearchMs = Number.NEGATIVE_INFINITY;
@@ -46,9 +46,9 @@ export class LeaderTracker {
     route.health.noteMember(isForeign ? 0n : header.memberId);
     if (isForeign) return;
     if (header.revision > 0) this.#endpoints.lastSeen = header;
-    const isOtherHistory = areDifferent(header, this.#history);
-    if (header.clusterId !== 0n) this.#history = header;
-    if (!isOtherHistory && header.raftTerm <= this.#term) return;
+    const isOtherTimeline = areDifferent(header, this.#timeline);
+    if (header.clusterId !== 0n) this.#timeline = header;
+    if (!isOtherTimeline && header.raftTerm <= this.#term) return;
     this.#term = header.raftTerm;
     this.#leader = null;
   }

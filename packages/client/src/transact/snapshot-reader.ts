@@ -1,6 +1,6 @@
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { areDifferent, type History } from '../endpoints/cluster-guard.ts';
+import { areDifferent, type Timeline } from '../endpoints/cluster-guard.ts';
 import { readPage } from '../keys/key-calls.ts';
 import type { KeyRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -12,7 +12,7 @@ import { toKeyText } from './key-text.ts';
 /** A revision, with entries that are known at it, by `toKeyText`. */
 export type KnownState = {
   readonly revision: number;
-  readonly history: History;
+  readonly history: Timeline;
   readonly entries: ReadonlyMap<string, KeyValue | null>;
 };
 

@@ -8,7 +8,7 @@ export interface Credentials {
   /** The cluster that the calls are for, or 0n for any. It is sent as the metadata `quorate-cluster`, in hexadecimal. */
   readonly clusterId?: bigint;
   /**
-   * The history of that cluster, or undefined for any. It is sent as the metadata `quorate-history`, in hexadecimal, and as `0`
+   * The timeline of that cluster, or undefined for any. It is sent as the metadata `quorate-history`, in hexadecimal, and as `0`
    * for any. Members tell their history id only in the answers to calls with that metadata.
    */
   readonly historyId?: bigint | undefined;

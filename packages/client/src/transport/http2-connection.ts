@@ -34,8 +34,8 @@ const handshakeMaxMs = 20_000;
 /** The most bytes of results that travel with a large one. */
 const resultsMaxBytes = 2 * 1024 * 1024;
 
-/** The metadata that asks for the history id, and names no history. */
-const anyHistory = ['quorate-history', '0'];
+/** The metadata that asks for the history id, and names no timeline. */
+const anyTimeline = ['quorate-history', '0'];
 
 /**
  * - `connecting`: the HTTP/2 settings of the server have not arrived yet.
@@ -134,7 +134,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     const fields = ['grpc-timeout', toGrpcTimeout(timeoutMs - answerMarginMs(timeoutMs))];
     if (session !== null) fields.push(sessionKey, toSessionMetadata(session));
     if (token !== null) fields.push(tokenKey, token);
-    fields.push(...(attempt.isForAnyCluster === true ? anyHistory : this.#clusterFields()));
+    fields.push(...(attempt.isForAnyCluster === true ? anyTimeline : this.#clusterFields()));
     const call = this.#grpc.call(path, fields, this.responseMaxBytes);
     const timer = setTimeout(() => {
       const { id, unsentBytes } = call.stream;
@@ -164,7 +164,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
 
   #clusterFields(): readonly string[] {
     const { clusterId, historyId = 0n } = this;
-    if (clusterId === 0n) return anyHistory;
+    if (clusterId === 0n) return anyTimeline;
     return ['quorate-cluster', clusterId.toString(16), 'quorate-history', historyId.toString(16)];
   }
 

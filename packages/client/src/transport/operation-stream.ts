@@ -39,7 +39,7 @@ export interface OperationConnection {
   readonly responseMaxBytes: number;
   /** The cluster that a stream would name if it were opened now. */
   readonly clusterId?: bigint;
-  /** The history of that cluster, if it would name one. */
+  /** The timeline of that cluster, if it would name one. */
   readonly historyId?: bigint | undefined;
   /** Opens the stream for `Operations.Execute` (`quorate/v1/operations.proto`) with a user's token. */
   openOperations(token: string | null): MessageStream;

@@ -7,7 +7,7 @@ import { noOptions } from '../options/option-names.ts';
 
 /**
  * The requests of a connection that travel together. The member knows their user by the token with which their stream is
- * opened, so there is another stream after a login. The same holds for the history that they are for.
+ * opened, so there is another stream after a login. The same holds for the timeline that they are for.
  */
 export class Operations {
   static {
@@ -30,8 +30,8 @@ export class Operations {
     if (!isOperation(attempt) || !this.#mayTravel(attempt))
       return askInOwnCall(this.#connection, attempt, token);
     const { clusterId = 0n, historyId } = this.#connection;
-    const isOtherHistory = this.#clusterId !== clusterId || this.#historyId !== historyId;
-    if (this.#stream.token !== token || (isOtherHistory && this.#stream.isSupported)) {
+    const isOtherTimeline = this.#clusterId !== clusterId || this.#historyId !== historyId;
+    if (this.#stream.token !== token || (isOtherTimeline && this.#stream.isSupported)) {
       this.#clusterId = clusterId;
       this.#historyId = historyId;
       this.#stream.finish();

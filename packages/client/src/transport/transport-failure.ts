@@ -59,11 +59,11 @@ export function refusalOf({
   };
 }
 
-/** How a member begins its refusal of a request for another cluster, or for another history of its cluster. */
+/** How a member begins its refusal of a request for another cluster, or for another timeline of its cluster. */
 export const otherCluster = 'quorate: the member belongs to cluster';
 
-/** Whether a member refused something because it is not of the history that the request named, or cannot tell yet. */
-function isForHistory(message: string): boolean {
+/** Whether a member refused something because it is not of the timeline that the request named, or cannot tell yet. */
+function isForTimeline(message: string): boolean {
   return message.startsWith(otherCluster) || message.startsWith('quorate: the member knows no history id');
 }
 
@@ -82,7 +82,7 @@ export function wantsLogin(message: string): boolean {
 
 /** Whether a member that ended a stream has looked at none of its messages. It ends streams that it has served as unavailable. */
 export function isRefusedUnseen({ grpcCode, details }: TransportFailure): boolean {
-  return grpcCode === grpcStatus.unavailable ? isForHistory(details) : isForUser(details);
+  return grpcCode === grpcStatus.unavailable ? isForTimeline(details) : isForUser(details);
 }
 
 /** Whether a member refused something because of its user. */

@@ -23,7 +23,7 @@ type StoredHeader = PlanHeader & { readonly count: number; readonly blockCount: 
 /** The first `position` changes are dealt with, and the last of them was written at `revision`. */
 export type Progress = { readonly position: number; readonly revision: number };
 
-/** The keys of an undo, and the history that its revision belongs to: see `UndoRequest`. */
+/** The keys of an undo, and the timeline that its revision belongs to: see `UndoRequest`. */
 export type Scope = { readonly prefix: Uint8Array; readonly origin: string };
 
 export type PlanName = { readonly path: string; readonly revision: number; readonly isInScope: boolean };

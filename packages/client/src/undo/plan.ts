@@ -86,7 +86,7 @@ export async function findPlans(
   for (const { path, revision, isInScope } of await journal.list(request)) {
     if (!isInScope) continue;
     await using plan = await journal.open(path);
-    if (!(await isOfThisHistory(cluster, request.prefix, plan))) continue;
+    if (!(await isOfThisTimeline(cluster, request.prefix, plan))) continue;
     if (isMeant(plan, to)) {
       if (asksForMore(request, plan)) throw new UndoError({ code: 'other-options', revision });
       return { resumed: path, reverted: [] };
@@ -113,7 +113,7 @@ function asksForMore(request: UndoRequest, { header: { rules } }: KeptPlan): boo
 }
 
 /** A cluster that is bootstrapped again has the same id. It does not have the plan's last write, though. */
-async function isOfThisHistory(cluster: Cluster, prefix: Uint8Array, plan: KeptPlan): Promise<boolean> {
+async function isOfThisTimeline(cluster: Cluster, prefix: Uint8Array, plan: KeptPlan): Promise<boolean> {
   const { position, revision } = plan.progress;
   if ((await revisionOf(cluster, prefix)) < revision) return false;
   if (position === 0) return true;

@@ -48,7 +48,7 @@ export class VersionTable {
     return this.#formatVersion < firstRaisedVersion ? null : this.#isNilext;
   }
 
-  /** The latest start of a history. In a restored or recovered cluster it is that of the source at first: see its `clusterId`. */
+  /** The latest start of a timeline. In a restored or recovered cluster it is that of the source at first: see its `clusterId`. */
   get historyStart(): Readonly<HistoryStart> | null {
     return this.#historyStart;
   }

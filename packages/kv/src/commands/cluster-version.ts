@@ -25,7 +25,7 @@ export const clusterVersionMax = 6;
  */
 export const firstRaisedVersion = 3;
 
-/** The cluster version from which on a history has an id. */
+/** The cluster version from which on a timeline has an id. */
 export const historyIdVersion = 5;
 
 /** The cluster version from which on a write can name its predecessors, and a put with a TTL can keep the value. */

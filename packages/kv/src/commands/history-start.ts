@@ -1,7 +1,7 @@
 import { Command, type HistoryStart } from '@quorate/protocol';
 import { maySwitchNilext } from './command.ts';
 
-/** The start of a history that an encoded command has, or null. It reads only the first bytes of most other commands. */
+/** The start of a timeline that an encoded command has, or null. It reads only the first bytes of most other commands. */
 export function historyStartIn(data: Uint8Array): HistoryStart | null {
   // Every raise of the version may switch the mode, so this finds them all.
   if (!maySwitchNilext(data)) return null;

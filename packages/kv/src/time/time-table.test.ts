@@ -5,7 +5,7 @@ import { restoredContent } from '../snapshot/snapshot-restoration.ts';
 import { Store } from '../store.ts';
 import { StoreDriver } from '../testing/store-driver.ts';
 import { TimeTable } from './time-table.ts';
-import { marksMax, Timeline } from './timeline.ts';
+import { marksMax, TimeMarkList } from './time-mark-list.ts';
 
 const yearMs = 365 * 86_400_000;
 
@@ -50,14 +50,14 @@ test('marks that are cut off are reported as damage', () => {
 });
 
 test('marks are bounded, and their gaps stay small for their age, also after a wrong timestamp', () => {
-  const timeline = new Timeline();
+  const markList = new TimeMarkList();
   const count = 100_000;
   for (let revision = 1; revision <= count; revision += 1) {
     const isWrong = revision > 90_000 && revision < 95_000;
-    timeline.add({ revision, dateMs: revision * 1_000 + (isWrong ? yearMs : 0) });
-    assert(timeline.marks.length <= marksMax);
+    markList.add({ revision, dateMs: revision * 1_000 + (isWrong ? yearMs : 0) });
+    assert(markList.marks.length <= marksMax);
   }
-  const { marks } = timeline;
+  const { marks } = markList;
   assert.deepEqual([marks[0]?.revision, marks.at(-1)?.revision], [1, count]);
   for (const [index, { revision }] of marks.entries()) {
     const left = revision - (marks[index - 1]?.revision ?? 0) - 1;

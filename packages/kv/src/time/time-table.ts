@@ -1,7 +1,7 @@
 import { BinaryReader, BinaryWriter, type TimeMark } from '@quorate/protocol';
 import { invalidMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
-import { type ElapsedTimeMark, Timeline } from './timeline.ts';
+import { type ElapsedTimeMark, TimeMarkList } from './time-mark-list.ts';
 
 const marksName = 'time-marks';
 const recentMarksName = 'recent-time-marks';
@@ -21,7 +21,7 @@ export type LogClock = { readonly sinceIndex: number; wallMs: number };
 /** The one record of revisions and their timestamps. It never reads a clock: the leader logs the timestamps. */
 export class TimeTable {
   clock: LogClock | null = null;
-  #timeline = new Timeline();
+  #markList = new TimeMarkList();
   /** With a `clock`: the current revision and its timestamp, which are not in the timeline yet. */
   #latest: ElapsedTimeMark = origin;
   /** Whether the newest marks are stored apart, which no release before the timestamps reads. */
@@ -33,7 +33,7 @@ export class TimeTable {
 
   /** When revisions were the latest, the oldest revision first. Timestamps may go back, because clocks may be wrong. */
   get marks(): readonly Readonly<TimeMark>[] {
-    const { marks } = this.#timeline;
+    const { marks } = this.#markList;
     if (this.clock === null) return marks;
     return [...marks, this.#latest, { revision: this.#latest.revision, dateMs: this.clock.wallMs }];
   }
@@ -51,7 +51,7 @@ export class TimeTable {
     const marks = [older, recent].flatMap((fact) => (fact === undefined ? [] : decodeMarks(fact)));
     this.clock = clock === undefined ? null : decodeClock(clock);
     if (clock !== undefined) this.#latest = marks.pop() ?? origin;
-    this.#timeline = new Timeline(marks);
+    this.#markList = new TimeMarkList(marks);
     this.#isSplit = recent !== undefined;
     this.#stored = null;
     this.#hasDefaultRetention = facts.some(({ name }) => name === defaultRetentionName);
@@ -68,9 +68,9 @@ export class TimeTable {
     }
     if (this.clock === null || revision === before) return;
     const dateMs = this.clock.wallMs;
-    if (Math.abs(dateMs - (this.#timeline.marks.at(-1)?.dateMs ?? 0)) >= gapMinMs) {
-      this.#timeline.add(this.#latest);
-      this.#timeline.add({ revision: before, dateMs });
+    if (Math.abs(dateMs - (this.#markList.marks.at(-1)?.dateMs ?? 0)) >= gapMinMs) {
+      this.#markList.add(this.#latest);
+      this.#markList.add({ revision: before, dateMs });
     }
     this.#latest = { revision, dateMs, elapsedMs: 0 };
     this.#isChanged = true;
@@ -78,7 +78,7 @@ export class TimeTable {
 
   /** For the command `markTimes`. Ignores marks above `revision`, the current one. */
   mark(marks: readonly TimeMark[], revision: number): void {
-    for (const mark of marks) if (mark.revision <= revision) this.#timeline.add(mark);
+    for (const mark of marks) if (mark.revision <= revision) this.#markList.add(mark);
     this.#isChanged = true;
   }
 
@@ -89,7 +89,7 @@ export class TimeTable {
 
   facts(hasOlderMarks = true): readonly Fact[] {
     const { clock } = this;
-    const { marks } = this.#timeline;
+    const { marks } = this.#markList;
     const count = this.#olderCount;
     const facts: Fact[] = [];
     if (this.#hasDefaultRetention) facts.push({ name: defaultRetentionName, content: Uint8Array.of(1) });
@@ -109,7 +109,7 @@ export class TimeTable {
   takeMetadata(): MetadataChanges {
     if (!this.#isChanged) return { facts: [], removedFacts: [] };
     const count = this.#olderCount;
-    const last = this.#timeline.marks[count - 1];
+    const last = this.#markList.marks[count - 1];
     // Marks are only added at the end or removed, so the same mark at the same position has the same ones before it.
     const facts = this.facts(this.#stored?.count !== count || this.#stored.last !== last);
     this.#stored = count > 0 || this.#isSplit ? { last, count } : null;
@@ -118,7 +118,7 @@ export class TimeTable {
   }
 
   get #olderCount(): number {
-    const { length } = this.#timeline.marks;
+    const { length } = this.#markList.marks;
     return this.#isSplit ? length - (length % blockMarks) : length;
   }
 }

@@ -5,7 +5,7 @@ import { AlarmRequest_AlarmAction as AlarmAction, AlarmType, PutRequest } from '
 import { seededRandom } from '@quorate/raft/testing';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
-import { historyTalkOf } from './history-talk.ts';
+import { timelineHandshakeOf } from './timeline-handshake.ts';
 
 const callOf = ({ clock }: ReplicaCluster) => ({ deadlineMs: clock.monotonicMs() + 5_000 });
 
@@ -154,7 +154,7 @@ test('a greeting has the present revision, and not that of the last tick', async
   const put = PutRequest.create({ key: Buffer.from('last') });
   await cluster.clock.finish(leader.propose({ $case: 'put', put }, callOf(cluster)));
   assert.equal(
-    historyTalkOf(cluster.eventsOf(leader.status().memberId)).claim().revision,
+    timelineHandshakeOf(cluster.eventsOf(leader.status().memberId)).claim().revision,
     leader.store.revision,
   );
 });

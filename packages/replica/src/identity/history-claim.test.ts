@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { areOfOtherHistories, wouldSplice } from './history-claim.ts';
+import { areOfOtherTimelines, wouldSplice } from './history-claim.ts';
 
 const committed = (id, index = 3) => ({ id, index, isCommitted: true, durableCommit: index });
 const proposed = (id, index = 3) => ({ id, index, isCommitted: false, durableCommit: index - 1 });
 const none = (durableCommit) => ({ id: 0n, index: 0, isCommitted: false, durableCommit });
 
-test('two members are of other histories only if no run of Raft explains their claims', () => {
+test('two members are of other timelines only if no run of Raft explains their claims', () => {
   for (const [one, other, expected] of [
     [committed(1n), committed(1n), false],
     [committed(1n), committed(2n), true],
@@ -17,8 +17,8 @@ test('two members are of other histories only if no run of Raft explains their c
     [committed(1n, 500), none(500), true],
     [none(7), none(900), false],
   ]) {
-    assert.equal(areOfOtherHistories(one, other), expected);
-    assert.equal(areOfOtherHistories(other, one), expected);
+    assert.equal(areOfOtherTimelines(one, other), expected);
+    assert.equal(areOfOtherTimelines(other, one), expected);
   }
 });
 

@@ -4,8 +4,8 @@ import type { PeerRequest } from '../peers/peer-call.ts';
 import { branchPoint, differAt, repeatTerm } from './lineage.ts';
 
 /**
- * What a member knows of the id of its history. Raft assumes that entries with equal index and term are equal (section 5.3),
- * which holds only among members of one history: see DESIGN.md, "Histories".
+ * What a member knows of the id of its timeline. Raft assumes that entries with equal index and term are equal (section 5.3),
+ * which holds only among members of one timeline: see DESIGN.md, "Timelines".
  */
 export type HistoryClaim = {
   /** 0n if its log has none. */
@@ -39,8 +39,8 @@ export function claimOf(start: Pick<HistoryClaim, 'id' | 'index'> | null | undef
   return { id, index, isCommitted: id !== 0n, durableCommit: 0 };
 }
 
-/** Whether two members cannot belong to one branch of one history. The claims may be of any age, because commitment is final. */
-export function areOfOtherHistories(one: HistoryClaim, other: HistoryClaim): boolean {
+/** Whether two members cannot belong to one branch of one timeline. The claims may be of any age, because commitment is final. */
+export function areOfOtherTimelines(one: HistoryClaim, other: HistoryClaim): boolean {
   if (one.id !== other.id && (excludes(one, other) || excludes(other, one))) return true;
   if (one.lineage === undefined || other.lineage === undefined) return false;
   return haveCommittedApart(one, other) || repeatTerm(one.lineage, other.lineage);
@@ -53,7 +53,7 @@ export function lacksEntry(other: HistoryClaim, own: HistoryClaim, index: number
   );
 }
 
-/** Whether `other` is of the same history, and has committed writes of keys that `own` will never have. */
+/** Whether `other` is of the same timeline, and has committed writes of keys that `own` will never have. */
 export function hasLostWrites(other: HistoryClaim, own: HistoryClaim): boolean {
   if (other.id !== own.id || own.lineage === undefined || other.lineage === undefined) return false;
   if (!haveCommittedApart(own, other)) return false;
@@ -64,13 +64,13 @@ function haveCommittedApart(one: HistoryClaim, other: HistoryClaim): boolean {
   return lacksEntry(one, other, Math.min(one.durableCommit, other.durableCommit));
 }
 
-/** A member of the same history has no other committed id, and has this one once it has committed the entry at its index. */
+/** A member of the same timeline has no other committed id, and has this one once it has committed the entry at its index. */
 function excludes(claim: HistoryClaim, other: HistoryClaim): boolean {
   return claim.isCommitted && (other.isCommitted || other.durableCommit >= claim.index);
 }
 
 /**
- * Whether a leader's message would join two logs that differ in their ids. Logs of one history that agree in the term of an
+ * Whether a leader's message would join two logs that differ in their ids. Logs of one timeline that agree in the term of an
  * entry are equal up to it (Raft, section 5.3), so they have the same id if either has one up to there. `termAt` is of the
  * receiver's log, whose id is not committed.
  */

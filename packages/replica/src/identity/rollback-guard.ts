@@ -15,7 +15,7 @@ import type { Feature } from '../driver/feature.ts';
 import type { PeerEvents } from '../peers/peer-transport.ts';
 import { type HistoryClaim, lacksEntry, type StampedMessage } from './history-claim.ts';
 import { termIdAt } from './lineage.ts';
-import type { OwnHistory } from './own-history.ts';
+import type { OwnTimeline } from './own-timeline.ts';
 
 /** No cluster has so many members. The claims of removed ones go when there are more. */
 const peersMax = 64;
@@ -34,20 +34,20 @@ const publishedIndex = 2;
  */
 export class RollbackGuard implements Feature {
   readonly #driver: Driver;
-  readonly #own: OwnHistory;
+  readonly #own: OwnTimeline;
   readonly #membership: Pick<PeerEvents, 'knownBefore'>;
   /** The claim with the highest `durableCommit` from each peer. */
   readonly #heard = new Map<MemberId, HistoryClaim>();
   /** Writes the loss to the identity file, and then stops the member. */
   #stopping: Promise<void> | null = null;
 
-  constructor(driver: Driver, own: OwnHistory, membership: Pick<PeerEvents, 'knownBefore'>) {
+  constructor(driver: Driver, own: OwnTimeline, membership: Pick<PeerEvents, 'knownBefore'>) {
     this.#driver = driver;
     this.#own = own;
     this.#membership = membership;
   }
 
-  /** The history guard comes first, so the message is of this member's history. */
+  /** The timeline guard comes first, so the message is of this member's timeline. */
   drops(message: StampedMessage): boolean {
     if (this.#stopping !== null) return true;
     const { from, history, receiverCommit = 0 } = message;

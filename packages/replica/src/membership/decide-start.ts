@@ -10,7 +10,7 @@ import {
 } from '@quorate/raft';
 import type { Identity } from '@quorate/storage';
 import type { StoredIdentity } from '@quorate/storage/internal';
-import { areOfOtherHistories, claimOf, type HistoryClaim } from '../identity/history-claim.ts';
+import { areOfOtherTimelines, claimOf, type HistoryClaim } from '../identity/history-claim.ts';
 import { termIdAt } from '../identity/lineage.ts';
 import type { Peer } from '../peers/peer-transport.ts';
 import { hasRestoredState } from '../sources-of.ts';
@@ -322,14 +322,14 @@ function findConflict(latest: Running, running: readonly Running[], seeker: Seek
       advice`the cluster at ${stranger.url} has another ${setting('initial-cluster-token')} than this member, which therefore does not join it: correct the token, or the addresses in ${setting('initial-cluster')}`,
     );
   }
-  return findOtherHistory(running, former);
+  return findOtherTimeline(running, former);
 }
 
-/** Unusable data is set aside or deleted when its member joins again, so the cluster must show that it has the same history. */
-function findOtherHistory(running: readonly Running[], former: Seeker['former']): StartDecision | null {
+/** Unusable data is set aside or deleted when its member joins again, so the cluster must show that it has the same timeline. */
+function findOtherTimeline(running: readonly Running[], former: Seeker['former']): StartDecision | null {
   const claims = running.flatMap(({ url, history }) => (history === undefined ? [] : [{ url, history }]));
   for (const one of claims) {
-    const other = claims.find(({ history }) => areOfOtherHistories(one.history, history));
+    const other = claims.find(({ history }) => areOfOtherTimelines(one.history, history));
     if (other !== undefined)
       return wait(`${one.url} and ${other.url} have two different histories: see their logs`);
   }
@@ -348,7 +348,7 @@ function findOtherHistory(running: readonly Running[], former: Seeker['former'])
   const kin = claims.filter(({ history }) => history.id === own.id);
   if (kin.length > 0) return former.keptEntry === undefined ? null : findOtherBranch(kin, former.keptEntry);
   const id = own.id.toString(16);
-  const other = claims.find(({ history }) => areOfOtherHistories(claimOf(own), history));
+  const other = claims.find(({ history }) => areOfOtherTimelines(claimOf(own), history));
   if (other === undefined)
     return wait(`waiting for a member of history ${id}, to which the data here belongs`);
   const theirs = other.history.isCommitted ? `history ${other.history.id.toString(16)}` : 'another one';
@@ -358,7 +358,7 @@ function findOtherHistory(running: readonly Running[], former: Seeker['former'])
   };
 }
 
-/** A disk that was set back is an old copy of one branch of its history, and may have writes that another branch lacks. */
+/** A disk that was set back is an old copy of one branch of its timeline, and may have writes that another branch lacks. */
 function findOtherBranch(
   claims: readonly { readonly url: string; readonly history: HistoryClaim }[],
   { index, termId }: NonNullable<StoredIdentity['keptEntry']>,

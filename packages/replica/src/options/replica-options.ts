@@ -107,7 +107,7 @@ export type ReplicaStatus = {
   readonly memberId: MemberId;
   readonly clusterId: bigint;
   /**
-   * The random id of the cluster's history. Each bootstrap, restore and forced recovery starts another one, even with the same
+   * The random id of the cluster's timeline. Each bootstrap, restore and forced recovery starts another one, even with the same
    * cluster id. Absent below the cluster version 5, and until this member knows it.
    */
   readonly historyId?: bigint | undefined;

@@ -12,7 +12,7 @@ const readsMax = 3;
 /** How far before a chain's first snapshot a command is looked for. */
 export const witnessMaxEntries = 64;
 
-/** Whether an object is of this member's history. It is `unknown` if the log no longer has its entries, or they prove nothing. */
+/** Whether an object is of this member's timeline. It is `unknown` if the log no longer has its entries, or they prove nothing. */
 export type Verdict = 'own' | 'foreign' | 'unknown';
 
 /** The entries that this member has applied, and which are therefore committed, as a backup has them. */
@@ -93,7 +93,7 @@ export class AppliedLog {
   }
 
   /**
-   * Judges a segment, or the first snapshot of a chain, whose last entry is applied. Two histories may have the same indexes,
+   * Judges a segment, or the first snapshot of a chain, whose last entry is applied. Two timelines may have the same indexes,
    * terms and empty entries. But a command has a random request id, so two logs with the same command are equal up to it.
    */
   async judge(object: BackupObject, attempt: Attempt): Promise<Verdict> {

@@ -18,7 +18,7 @@ import { allOf, listObjects } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 import { isWriteWithoutRevision } from './write-times.ts';
 
-/** How a chain of this cluster's history relates to the cluster's log. */
+/** How a chain of this cluster's timeline relates to the cluster's log. */
 type Relation =
   /** Nothing shows that it has an entry which the cluster lacks. */
   | 'consistent'

@@ -9,11 +9,11 @@ import {
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import { type AppliedLog, witnessMaxEntries } from './applied-log.ts';
-import type { ChainHistories } from './chain-histories.ts';
+import type { ChainTimelines } from './chain-timelines.ts';
 import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 
-/** A chain of this member's history, as far as it knows it. */
+/** A chain of this member's timeline, as far as it knows it. */
 export type OwnChain = {
   readonly id: ChainId;
   /** The oldest snapshot, or null. */
@@ -32,29 +32,29 @@ export type OwnChain = {
   readonly isAhead: boolean;
 };
 
-/** Each copy of this cluster has left a chain, and so has each history without an id. Each costs two listings. */
+/** Each copy of this cluster has left a chain, and so has each timeline without an id. Each costs two listings. */
 export const examinedMax = 8;
 
 /** Finds the chain that this member may continue. Another history id rules a chain out, but only the log proves one: a copy has the same id. */
 export class ChainFinder {
-  /** The chains that this member has begun, or has proved to be of its history. */
+  /** The chains that this member has begun, or has proved to be of its timeline. */
   readonly own = new Set<string>();
   /** The end of a chain that could not be judged, as by a member that came by a snapshot. It serves only the status. */
   unproven: ChainPoint | null = null;
-  /** The last chain of this cluster id at the last search, whatever its history. */
+  /** The last chain of this cluster id at the last search, whatever its timeline. */
   newest: string | undefined;
-  /** The chains that hold another history, or that this member's key does not open. */
+  /** The chains that hold another timeline, or that this member's key does not open. */
   readonly #refused = new Set<string>();
   readonly #driver: Driver;
   readonly #options: BackupOptions;
   readonly #log: AppliedLog;
-  readonly #histories: ChainHistories;
+  readonly #timelines: ChainTimelines;
 
-  constructor(driver: Driver, options: BackupOptions, log: AppliedLog, histories: ChainHistories) {
+  constructor(driver: Driver, options: BackupOptions, log: AppliedLog, timelines: ChainTimelines) {
     this.#driver = driver;
     this.#options = options;
     this.#log = log;
-    this.#histories = histories;
+    this.#timelines = timelines;
   }
 
   /** The own chain that reaches farthest, or null. */
@@ -62,9 +62,9 @@ export class ChainFinder {
     const { clusterId } = this.#driver.options;
     const listed = await listChains(this.#options.bucket, clusterId, attempt);
     this.newest = listed.at(-1);
-    if (listed.length > 0) await this.#histories.refresh(attempt);
+    if (listed.length > 0) await this.#timelines.refresh(attempt);
     const chains = listed
-      .filter((chain) => !this.#refused.has(chain) && !this.#histories.isOfOther(chain))
+      .filter((chain) => !this.#refused.has(chain) && !this.#timelines.isOfOther(chain))
       .filter((chain, at, all) => at >= all.length - examinedMax || chain === known?.id.chain);
     const results = await Promise.allSettled(
       chains.map(async (chain) => this.examine({ clusterId, chain }, known, attempt)),

@@ -47,7 +47,7 @@ export async function* listObjects(
 }
 
 /**
- * Names a chain so that it sorts after the `newest` one, whatever the clock says. If it replaces a chain of the same history, its
+ * Names a chain so that it sorts after the `newest` one, whatever the clock says. If it replaces a chain of the same timeline, its
  * last 24 bits say so. That lets retention recognize the old chain when no log reaches back to it any more.
  */
 export function nameChain(

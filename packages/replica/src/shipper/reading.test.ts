@@ -61,7 +61,7 @@ async function write({
   };
 }
 
-/** Two histories with the same id, chain and indexes, as a cluster and its copy have. */
+/** Two timelines with the same id, chain and indexes, as a cluster and its copy have. */
 const [original, copy] = [await write({}), await write({ value: 'other' })];
 const { snapshots, segments, timestamps } = original;
 const written = (): MemoryBucket => new MemoryBucket(undefined, new Map(original.bucket.objects));
@@ -134,7 +134,7 @@ test('a revision is exact within an entry that makes many', async () => {
 });
 
 test('segments that overlap restore the same state, and verify', async () => {
-  // The same history in longer segments, as another leader may cut it.
+  // The same timeline in longer segments, as another leader may cut it.
   const twin = await write({ limits: { segmentEveryMs: 250 } });
   const bucket = await sealed(twin.plain, written());
   bucket.objects.delete(objectName(segments[1]));
@@ -183,7 +183,7 @@ test('a damaged segment ends a restore, and a damaged snapshot is replaced by an
   assert.deepEqual([problems.length, restored], [2, [{ from: 2, to: 10 }]]);
 });
 
-test('objects of another history are not mixed in', async () => {
+test('objects of another timeline are not mixed in', async () => {
   const bucket = written();
   const foreign = objectName(copy.segments[3]);
   bucket.objects.set(foreign, copy.bucket.objects.get(foreign));
@@ -205,7 +205,7 @@ test('verify finds a snapshot that the changes do not lead to', async () => {
   );
 });
 
-test('several clusters or histories need a choice', async () => {
+test('several clusters or timelines need a choice', async () => {
   const bootstrappedAgain = await write({ last: 2, seed: 500, clockAheadMs: () => 3_600_000 });
   const bucket = await sealed(bootstrappedAgain.plain, written());
   await assert.rejects(revisionOf(bucket, newest), {

@@ -4,7 +4,7 @@ import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import type { ClusterClock } from '../time/cluster-clock.ts';
 import { removalTimeMs } from '../time/clock-policies.ts';
-import type { ChainHistories } from './chain-histories.ts';
+import type { ChainTimelines } from './chain-timelines.ts';
 import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 import { Succession } from './succession.ts';
@@ -16,25 +16,25 @@ const generationMaxMs = 24 * 3_600_000;
 
 type Listed = { readonly id: ChainId; readonly snapshots: readonly Stored[] };
 
-/** Removes what no moment of the retention period needs, and only from chains of this cluster's history. */
+/** Removes what no moment of the retention period needs, and only from chains of this cluster's timeline. */
 export class Retention {
   readonly #driver: Driver;
   readonly #wallClock: ClusterClock;
   readonly #options: BackupOptions;
-  readonly #histories: ChainHistories;
+  readonly #timelines: ChainTimelines;
   /** How much history may be removed now. */
   #creditMs = 0;
   #creditedAtMs: MonotonicMs;
 
-  constructor(driver: Driver, wallClock: ClusterClock, options: BackupOptions, histories: ChainHistories) {
+  constructor(driver: Driver, wallClock: ClusterClock, options: BackupOptions, timelines: ChainTimelines) {
     this.#driver = driver;
     this.#wallClock = wallClock;
     this.#options = options;
-    this.#histories = histories;
+    this.#timelines = timelines;
     this.#creditedAtMs = driver.clock.monotonicMs();
   }
 
-  /** `own` are chains that are known to be of this history. It runs every `everyMs`. Resolves with the snapshots that `current` keeps. */
+  /** `own` are chains that are known to be of this timeline. It runs every `everyMs`. Resolves with the snapshots that `current` keeps. */
   async run(
     current: ChainId,
     own: ReadonlySet<string>,
@@ -65,9 +65,9 @@ export class Retention {
     const { bucket } = this.#options;
     const own = [current.chain];
     const listed = await listChains(bucket, current.clusterId, attempt);
-    if (listed.length > 1) await this.#histories.refresh(attempt);
+    if (listed.length > 1) await this.#timelines.refresh(attempt);
     for (const chain of listed.toReversed()) {
-      if (this.#histories.isOfOther(chain)) continue;
+      if (this.#timelines.isOfOther(chain)) continue;
       const isOwn = known.has(chain) || own.some((later) => replaces(later, chain));
       if (isOwn && chain !== current.chain) own.unshift(chain);
     }
@@ -115,7 +115,7 @@ export class Retention {
     if (!this.#spend(end.wallMs - (snapshot ?? end).wallMs)) return;
     if (snapshot !== undefined) await this.#remove(snapshot, attempt);
     await this.#removeSegmentsBefore(id, end.index + 1, attempt);
-    await this.#histories.remove(id.chain, attempt);
+    await this.#timelines.remove(id.chain, attempt);
   }
 
   #spend(historyMs: number): boolean {

@@ -18,7 +18,7 @@ async function write(cluster: BackedUpCluster, segments: number): Promise<void> 
 test('an idle cluster with sessions uploads nothing and is not late, also with a new leader and after a restart', async () => {
   await using cluster = await BackedUpCluster.begin();
   await cluster.propose(grant);
-  // The first session raises the cluster version, upon which the chain gets the record of its history.
+  // The first session raises the cluster version, upon which the chain gets the record of its timeline.
   await cluster.propose({ $case: 'openSession', openSession: { id: 8n, idleMs: 60_000 } });
   await cluster.clock.advance(200);
   const { create } = cluster.bucket.calls;

@@ -16,7 +16,7 @@ import { AppliedLog, witnessMaxEntries } from './applied-log.ts';
 import { Backlog } from './backlog.ts';
 import { type ChainCheck, checkChain } from './chain-check.ts';
 import { ChainFinder, type OwnChain } from './chain-finder.ts';
-import { ChainHistories } from './chain-histories.ts';
+import { ChainTimelines } from './chain-timelines.ts';
 import { listChains, nameChain } from './chain-names.ts';
 import { type Attempt, Job, waitAtMost } from './job.ts';
 import { Retention } from './retention.ts';
@@ -42,7 +42,7 @@ export class Shipper implements Feature {
   readonly #limits: BackupLimits;
   readonly #times: WriteTimes;
   readonly #log: AppliedLog;
-  readonly #histories: ChainHistories;
+  readonly #timelines: ChainTimelines;
   readonly #finder: ChainFinder;
   readonly #staleCheck: StaleCheck;
   readonly #uploader: Uploader;
@@ -74,16 +74,16 @@ export class Shipper implements Feature {
     this.#log = new AppliedLog(driver);
     this.#backlog = new Backlog(driver, this.#log, this.#times);
     this.#wallClock = new BackupClock(driver, wallClock, timestamps);
-    this.#histories = new ChainHistories(driver, options);
-    this.#finder = new ChainFinder(driver, options, this.#log, this.#histories);
+    this.#timelines = new ChainTimelines(driver, options);
+    this.#finder = new ChainFinder(driver, options, this.#log, this.#timelines);
     this.#staleCheck = new StaleCheck(driver, options, {
       ...parts,
       log: this.#log,
-      histories: this.#histories,
+      timelines: this.#timelines,
       finder: this.#finder,
     });
     this.#uploader = new Uploader(driver, options, this.#log);
-    this.#retention = new Retention(driver, wallClock, options, this.#histories);
+    this.#retention = new Retention(driver, wallClock, options, this.#timelines);
     this.#jobs = {
       segments: this.#job('keep the backup', stallMs, retryMaxMs),
       snapshot: this.#job('upload a snapshot', snapshotStallMs, snapshotRetryMaxMs),
@@ -182,7 +182,7 @@ export class Shipper implements Feature {
     if (
       maySend === true &&
       (chain === null ||
-        this.#histories.isUnrecorded(chain.id.chain) ||
+        this.#timelines.isUnrecorded(chain.id.chain) ||
         this.#isRefreshDue(nowMs) ||
         this.#isSegmentDue(chain, nowMs))
     ) {
@@ -190,7 +190,7 @@ export class Shipper implements Feature {
     }
     const role = this.#role;
     if (chain === null || role.name !== 'shipping') return;
-    if (this.#histories.isUnrecorded(chain.id.chain)) return;
+    if (this.#timelines.isUnrecorded(chain.id.chain)) return;
     const isWanted = (chain.snapshot === null || role.isSnapshotDue) && segments.error === null;
     if (maySnapshot === true && isWanted && !store.isWithinEntry && !corruptionGate.isUncertain) {
       role.dueThrough = store.appliedIndex;
@@ -328,7 +328,7 @@ export class Shipper implements Feature {
     if (!this.#isShipping || this.#isRefreshDue(clock.monotonicMs())) await this.#refreshChain(attempt);
     if (!this.#isShipping || this.#staleCheck.isHolding) return;
     if (this.#chain === null) return this.#begin(attempt);
-    if (!(await this.#recordHistory(this.#chain, attempt))) return;
+    if (!(await this.#recordTimeline(this.#chain, attempt))) return;
     // One segment a tick may be less than is written.
     const { appliedIndex } = this.#driver.store;
     while (this.#chain !== null && this.#isSegmentDue(this.#chain, clock.monotonicMs())) {
@@ -441,20 +441,20 @@ export class Shipper implements Feature {
     };
     this.#state = { ...this.#state, name: 'open', chain: begun, unsent: null };
     const message = `begins the backup chain ${chain} in ${bucket.url} with a snapshot`;
-    if (newest === undefined || replaced !== null || this.#histories.isOfOther(newest))
+    if (newest === undefined || replaced !== null || this.#timelines.isOfOther(newest))
       this.#logger.info({ chain, index }, message);
     else
       this.#logger.warn(
         { chain, index },
         `${message}, because it cannot show that an earlier chain there is its own. Such chains are never removed`,
       );
-    await this.#recordHistory(begun, attempt);
+    await this.#recordTimeline(begun, attempt);
   }
 
-  /** Comes before each upload. Resolves with false if the chain has turned out to be of another history. */
-  async #recordHistory({ id: { chain } }: OwnChain, attempt: Attempt): Promise<boolean> {
-    await this.#histories.record(chain, attempt);
-    if (!this.#histories.isOfOther(chain)) return true;
+  /** Comes before each upload. Resolves with false if the chain has turned out to be of another timeline. */
+  async #recordTimeline({ id: { chain } }: OwnChain, attempt: Attempt): Promise<boolean> {
+    await this.#timelines.record(chain, attempt);
+    if (!this.#timelines.isOfOther(chain)) return true;
     this.#finder.own.delete(chain);
     if (this.#isShipping && this.#chain?.id.chain === chain)
       this.#giveUp('a cluster with another history id has continued it');
@@ -486,7 +486,7 @@ export class Shipper implements Feature {
   /** Resolves with whether the chain has grown. */
   async #sendSegment(chain: OwnChain, attempt: Attempt): Promise<boolean> {
     const { segmentMaxBytes } = this.#limits;
-    if (!(await this.#recordHistory(chain, attempt))) return false;
+    if (!(await this.#recordTimeline(chain, attempt))) return false;
     await this.#wallClock.refresh();
     attempt.progressed();
     const state = this.#state;

@@ -3,21 +3,21 @@ import { hasStaleReport, standingStaleReports } from '@quorate/kv/internal';
 import type { StaleReport } from '@quorate/protocol';
 import { formatDate } from '@quorate/protocol/internal';
 import type { Driver } from '../driver/driver.ts';
-import { appliedHistory, type OwnHistory } from '../identity/own-history.ts';
+import { appliedTimeline, type OwnTimeline } from '../identity/own-timeline.ts';
 import type { StaleAlarm } from '../integrity/stale-alarm.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import type { AppliedLog } from './applied-log.ts';
 import { ChainComparison } from './chain-comparison.ts';
 import { type ChainFinder, examinedMax, type OwnChain } from './chain-finder.ts';
-import type { ChainHistories } from './chain-histories.ts';
+import type { ChainTimelines } from './chain-timelines.ts';
 import { listChains } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 
 export type StaleCheckParts = {
   readonly alarm: StaleAlarm;
-  readonly history: OwnHistory;
+  readonly history: OwnTimeline;
   readonly log: AppliedLog;
-  readonly histories: ChainHistories;
+  readonly timelines: ChainTimelines;
   readonly finder: ChainFinder;
 };
 
@@ -95,18 +95,18 @@ export class StaleCheck {
   /** Without a history id, another chain may be that of an earlier bootstrap, which proves no loss. */
   get #applies(): boolean {
     const { store, options } = this.#driver;
-    return this.#parts.alarm.isAvailable && appliedHistory(store, options.clusterId) !== null;
+    return this.#parts.alarm.isAvailable && appliedTimeline(store, options.clusterId) !== null;
   }
 
   /** The newest chain with writes that the cluster lacks, unless the cluster has gone on in a chain of its own after that began. */
   async #findLoss(attempt: Attempt): Promise<Loss | null> {
-    const { histories } = this.#parts;
+    const { timelines } = this.#parts;
     const { clusterId } = this.#driver.options;
     const listed = await listChains(this.#options.bucket, clusterId, attempt);
     if (listed.length === 0 || listed.some((chain) => this.witnessed.has(chain))) return null;
-    await histories.refresh(attempt);
+    await timelines.refresh(attempt);
     // A chain of releases up to 0.4.0 is unrecorded too. They let a clone share the backup, and an upgrade must not stop for that.
-    const chains = listed.filter((chain) => !histories.isOfOther(chain) && !histories.isUnrecorded(chain));
+    const chains = listed.filter((chain) => !timelines.isOfOther(chain) && !timelines.isUnrecorded(chain));
     let loss: Loss | null = null;
     for (const chain of chains.slice(-examinedMax).toReversed()) {
       const comparison = await this.#comparison.compare({ clusterId, chain }, attempt);

@@ -3,7 +3,7 @@ import { firstRaisedVersion, historyIdVersion, versionOfKind } from '@quorate/kv
 import { type MonotonicMs, type Term, toLogIndex } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
-import { appliedHistory } from '../identity/own-history.ts';
+import { appliedTimeline } from '../identity/own-timeline.ts';
 import type { VersionPolicy } from '../options/version-policy.ts';
 import { randomId } from '../random-id.ts';
 import { ReplicaError } from '../replica-error.ts';
@@ -25,7 +25,7 @@ export type AwaitedRaise = { readonly awaitsRaise: boolean };
 /** The longest time between two looks of a leader whose release understands a higher version, in milliseconds. */
 const lookIntervalMaxMs = 10_000;
 
-/** The leader's part: it raises the cluster version when every member understands a higher one, and gives the history its id. */
+/** The leader's part: it raises the cluster version when every member understands a higher one, and gives the timeline its id. */
 export class VersionRaiser {
   readonly #driver: Driver;
   readonly #policy: VersionPolicy;
@@ -54,7 +54,7 @@ export class VersionRaiser {
   get lacksHistoryId(): boolean {
     const { store, options } = this.#driver;
     return (
-      store.versions.formatVersion >= historyIdVersion && appliedHistory(store, options.clusterId) === null
+      store.versions.formatVersion >= historyIdVersion && appliedTimeline(store, options.clusterId) === null
     );
   }
 
@@ -170,14 +170,14 @@ export class VersionRaiser {
     const { core, options, store, random } = this.#driver;
     const { clusterId } = options;
     const { lastIndex } = core.status();
-    const startsHistory = version >= historyIdVersion && appliedHistory(store, clusterId) === null;
+    const startsTimeline = version >= historyIdVersion && appliedTimeline(store, clusterId) === null;
     const body = {
       $case: 'raiseVersion',
       raiseVersion: {
         version,
         isNilext: options.nilext === true,
         ...(isBootstrapped && { hasDefaultRetention: true }),
-        ...(startsHistory && { historyStart: { id: randomId(random), clusterId, index: lastIndex + 1 } }),
+        ...(startsTimeline && { historyStart: { id: randomId(random), clusterId, index: lastIndex + 1 } }),
       },
     } as const;
     const data = encodeCommand({ requestId: undefined, body, author: thisMember });

@@ -21,7 +21,7 @@ test('only a caller that asks gets the history id', async () => {
   assert.deepEqual(await read({ 'quorate-cluster': 'c1' }), before[0]);
 });
 
-test('a member refuses a write for another history, and says what a client needs to decide', async () => {
+test('a member refuses a write for another timeline, and says what a client needs to decide', async () => {
   await using frontend = await TestFrontend.open();
   const { member } = frontend;
   const refuses = (cluster: string, history: string | null, details: string | RegExp): Promise<void> => {

@@ -1,7 +1,7 @@
 import {
   type BackupObject,
   isCheckedRecord,
-  parseHistoryRecord,
+  parseTimelineRecord,
   parseObjectName,
   replaces,
   type Span,
@@ -82,7 +82,7 @@ export function checkRemovals(
 ): Violation | null {
   const objects = new Map<string, BackupObject>();
   for (const { atUs, name, bytes } of changes) {
-    if (parseHistoryRecord(name) !== null || isCheckedRecord(name)) continue;
+    if (parseTimelineRecord(name) !== null || isCheckedRecord(name)) continue;
     const object = parseObjectName(name);
     if (object === null)
       return { property: 'backup-names', explanation: `${name} is not the name of a backup` };

@@ -6,13 +6,13 @@ import type { WatchTruth } from '../checkers/watch-truth.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Drill, RestoredState } from './drill.ts';
 import { crossingsOf, type LoggedState } from './time-rule.ts';
-import type { Timeline } from './timeline.ts';
+import type { TrueTimes } from './true-times.ts';
 
 /** What really happened in a run. */
 export type TrueHistory = {
   readonly entries: readonly Entry[];
   readonly truth: WatchTruth;
-  readonly timeline: Timeline;
+  readonly trueTimes: TrueTimes;
   readonly states: readonly LoggedState[];
 };
 
@@ -43,7 +43,7 @@ export function differenceOf(
   return key === undefined ? null : `gave ${key} as (${found.get(key)}) instead of (${wanted.get(key)})`;
 }
 
-function faultOf(drill: Drill, { truth, timeline, states }: TrueHistory): string | null {
+function faultOf(drill: Drill, { truth, trueTimes, states }: TrueHistory): string | null {
   const { task, outcome } = drill;
   const target = task.kind === 'verify' ? null : task.target;
   if (outcome.kind === 'found' && outcome.state !== null) {
@@ -53,7 +53,7 @@ function faultOf(drill: Drill, { truth, timeline, states }: TrueHistory): string
   if (target?.kind === 'time' && outcome.kind !== 'unreachable') {
     const fault = breachOfContract(drill, target.wallMs, states);
     if (fault !== 'older-format') return fault;
-    if (!timeline.areClocksRight) return null;
+    if (!trueTimes.areClocksRight) return null;
   }
   switch (outcome.kind) {
     case 'unreachable':
@@ -61,12 +61,12 @@ function faultOf(drill: Drill, { truth, timeline, states }: TrueHistory): string
     case 'verified':
       return wrongVerdict(drill, outcome.chains);
     case 'refused':
-      return isJustified(drill, target, outcome.error, timeline) &&
-        offersBothSides(drill, outcome.error, timeline)
+      return isJustified(drill, target, outcome.error, trueTimes) &&
+        offersBothSides(drill, outcome.error, trueTimes)
         ? null
-        : `was refused${target?.kind === 'time' ? ` (${timeline.describe(target.wallMs)})` : ''}: ${outcome.error.message}`;
+        : `was refused${target?.kind === 'time' ? ` (${trueTimes.describe(target.wallMs)})` : ''}: ${outcome.error.message}`;
     case 'found':
-      return target === null ? null : wrongChoice(drill, target, outcome.revision, timeline);
+      return target === null ? null : wrongChoice(drill, target, outcome.revision, trueTimes);
   }
 }
 
@@ -107,12 +107,12 @@ function breachOfContract(
   return fault;
 }
 
-function wrongChoice(drill: Drill, target: Target, revision: number, timeline: Timeline): string | null {
+function wrongChoice(drill: Drill, target: Target, revision: number, trueTimes: TrueTimes): string | null {
   const { before } = drill;
   if (target.kind === 'time') {
-    const write = timeline.misplaced(...reachOf(drill, revision), target.wallMs, revision);
+    const write = trueTimes.misplaced(...reachOf(drill, revision), target.wallMs, revision);
     if (write === undefined) return null;
-    return `gave ${timeline.describeRevision(revision)}, but ${timeline.describe(target.wallMs)}, and revision ${write} is on the wrong side`;
+    return `gave ${trueTimes.describeRevision(revision)}, but ${trueTimes.describe(target.wallMs)}, and revision ${write} is on the wrong side`;
   }
   if (target.kind === 'newest') {
     return revision >= before.newest ? null : `gave revision ${revision} of ${before.newest}`;
@@ -149,12 +149,12 @@ function wrongVerdict(
   return null;
 }
 
-/** All objects are sound and of one history. So a state may only be absent, at the start or the end, or its time unknown. */
+/** All objects are sound and of one timeline. So a state may only be absent, at the start or the end, or its time unknown. */
 function isJustified(
   drill: Drill,
   target: Target | null,
   { code }: BackupError,
-  timeline: Timeline,
+  trueTimes: TrueTimes,
 ): boolean {
   if (code === 'ambiguous') {
     const dateMs = target?.kind === 'time' ? target.wallMs : Infinity;
@@ -166,23 +166,23 @@ function isJustified(
     if (target === null || target.kind === 'index') return false;
     if (target.kind === 'revision') return !held.has(target.revision, target.revision);
     if (target.kind === 'newest') return held.isEndStranded;
-    const { first, last } = timeline.around(target.wallMs);
+    const { first, last } = trueTimes.around(target.wallMs);
     if (last > held.newest && held.isEndStranded) return true;
     const isHeld = held.has(Math.min(first - 1, held.newest), Math.min(last, held.newest));
-    return !isHeld || !timeline.isWitnessed(target.wallMs);
+    return !isHeld || !trueTimes.isWitnessed(target.wallMs);
   });
 }
 
 /** The revisions that a refusal offers for an unknown moment must enclose it: the rule holds for the writes outside them. */
-function offersBothSides({ task, before }: Drill, { message }: BackupError, timeline: Timeline): boolean {
+function offersBothSides({ task, before }: Drill, { message }: BackupError, trueTimes: TrueTimes): boolean {
   if (task.kind === 'verify' || task.target.kind !== 'time') return true;
   if (!message.includes('its two sides')) return true;
   const offered = Array.from(message.matchAll(/revision (\d+)/g), ([, revision]) => Number(revision));
   const [lowest, highest] = [Math.min(...offered), Math.max(...offered)];
   const { wallMs } = task.target;
   return (
-    timeline.misplaced(lowest, lowest, wallMs, lowest) === undefined &&
-    timeline.misplaced(highest + 1, Math.min(highest + 1, before.newest), wallMs, highest) === undefined
+    trueTimes.misplaced(lowest, lowest, wallMs, lowest) === undefined &&
+    trueTimes.misplaced(highest + 1, Math.min(highest + 1, before.newest), wallMs, highest) === undefined
   );
 }
 

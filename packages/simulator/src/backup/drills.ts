@@ -9,7 +9,7 @@ import type { RunParts } from '../workload/programs.ts';
 import { Holdings } from './bucket-history.ts';
 import { type Drill, perform, type Task } from './drill.ts';
 import { operatorHost, type SimulatedBucket } from './simulated-bucket.ts';
-import type { Timeline } from './timeline.ts';
+import type { TrueTimes } from './true-times.ts';
 
 const drillMeanMs = 1500;
 /** After the run, so many wall-clock times are located, evenly spread over it. */
@@ -20,14 +20,14 @@ export class Drills {
   readonly done: Drill[] = [];
   readonly #parts: RunParts;
   readonly #bucket: SimulatedBucket;
-  readonly #timeline: Timeline;
+  readonly #trueTimes: TrueTimes;
   readonly #random: RandomStream;
   readonly #life: Life;
 
-  constructor(parts: RunParts, bucket: SimulatedBucket, timeline: Timeline) {
+  constructor(parts: RunParts, bucket: SimulatedBucket, trueTimes: TrueTimes) {
     this.#parts = parts;
     this.#bucket = bucket;
-    this.#timeline = timeline;
+    this.#trueTimes = trueTimes;
     this.#random = seededRandom(parts.cluster.plan.seed, 'drills');
     this.#life = new Life(parts.kernel);
   }
@@ -58,7 +58,7 @@ export class Drills {
     for (const { end } of all.spans) {
       await this.#run({ kind: 'restore', target: { kind: 'index', index: end.index } }, ever);
     }
-    const dateMs = this.#timeline.nowMs;
+    const dateMs = this.#trueTimes.nowMs;
     const reader = openMemoryReader(ever, { nowMs: dateMs });
     for (let step = 1; step <= sweptTimes; step += 1) {
       const wallMs = Math.floor(wallOriginMs + ((dateMs - wallOriginMs) * step) / sweptTimes);
@@ -76,14 +76,14 @@ export class Drills {
 
   /** Mostly of the recent past, which a short retention still keeps. */
   #drawTarget(kind: 'newest' | 'revision' | 'time'): Target {
-    const { nowMs, revision } = this.#timeline;
+    const { nowMs, revision } = this.#trueTimes;
     const portion = 1 - this.#random.fraction() ** 2;
     if (kind === 'time') return { kind, wallMs: Math.floor(wallOriginMs + (nowMs - wallOriginMs) * portion) };
     return kind === 'revision' ? { kind, revision: Math.ceil(revision * portion) } : { kind };
   }
 
   async #run(task: Task, content: MemoryBucket, bucket: Bucket = content): Promise<void> {
-    const dateMs = this.#timeline.nowMs;
+    const dateMs = this.#trueTimes.nowMs;
     const names = [...content.objects.keys()];
     const before = new Holdings(names);
     const { length } = this.#bucket.changes;

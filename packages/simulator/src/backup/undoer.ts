@@ -12,7 +12,7 @@ import { outcomeOf, type Program } from '../workload/programs.ts';
 import { toBytes } from '../workload/requests.ts';
 import { strictObserver } from './drill.ts';
 import { operatorHost, type SimulatedBucket } from './simulated-bucket.ts';
-import type { Timeline } from './timeline.ts';
+import type { TrueTimes } from './true-times.ts';
 
 /** Keys that were written, spoiled, and then put back by as many runs of an undo as it took. */
 export type Mistake = {
@@ -54,13 +54,13 @@ export class Undoer {
   isStopped = false;
   readonly #disk: MemoryDisk;
   readonly #bucket: SimulatedBucket;
-  readonly #timeline: Timeline;
+  readonly #trueTimes: TrueTimes;
   #steps = 0;
 
-  constructor(disk: MemoryDisk, bucket: SimulatedBucket, timeline: Timeline) {
+  constructor(disk: MemoryDisk, bucket: SimulatedBucket, trueTimes: TrueTimes) {
     this.#disk = disk;
     this.#bucket = bucket;
-    this.#timeline = timeline;
+    this.#trueTimes = trueTimes;
   }
 
   get unfinished(): Mistake | undefined {
@@ -155,7 +155,7 @@ export class Undoer {
       await using undo = await Undo.prepare({ client, call: {} }, journal, request, source);
       if (!(await undo.write(false))) return;
       const { isResumed, preview } = undo;
-      mistake.end = { revision: this.#timeline.revision, isResumed, source: preview.past.source };
+      mistake.end = { revision: this.#trueTimes.revision, isResumed, source: preview.past.source };
       trace.story(name, `has undone ${mistake.prefix}: ${JSON.stringify(mistake.end)}`);
     } catch (error) {
       if (error instanceof BackupError && ['moment', 'missing'].includes(error.code)) mistake.end = 'lost';
@@ -166,14 +166,14 @@ export class Undoer {
 
   /** Sometimes it asks the backup at once, because many runs compact nothing. */
   async #openPast({ client, process, random }: Program, mistake: Mistake): Promise<Past> {
-    mistake.plannedAt.push(this.#timeline.revision);
+    mistake.plannedAt.push(this.#trueTimes.revision);
     mistake.foreignKey = null;
     const prefix = toBytes(mistake.prefix);
     const moment = { revision: mistake.good, atMs: null, askedMs: null };
     const past = random.chance(0.3) ? null : await pastInHistory({ client, call: {} }, prefix, moment);
     if (past !== null) return past;
     const reader = await openMemoryReader(this.#bucket.connect(operatorHost, process.life), {
-      nowMs: this.#timeline.nowMs,
+      nowMs: this.#trueTimes.nowMs,
     });
     const target = { kind: 'revision', revision: mistake.good } as const;
     const located = await reader.locate(target).catch((error: unknown) => {

@@ -12,7 +12,7 @@ function checkerOf(...acknowledged: readonly string[]): { branches: Branches; fo
   return { branches, found };
 }
 
-test('a history may branch, but a write follows two states only if leaders have made two entries for it', () => {
+test('a timeline may branch, but a write follows two states only if leaders have made two entries for it', () => {
   const { branches, found } = checkerOf('a', 'b', 'c', 'd');
   branches.propose('d');
   branches.observe({ who: 'n1', keys: ['a', 'b', 'd'] });

@@ -1,5 +1,5 @@
 import type { Report } from '../cluster/run-observer.ts';
-import type { Holding } from './one-history.ts';
+import type { Holding } from './one-timeline.ts';
 
 /** A state of the store, with the states that follow it by one write. */
 type State = Map<string, State>;
@@ -8,7 +8,7 @@ type State = Map<string, State>;
 export type ReadStart = { readonly acknowledgedCount: number; readonly abandoned: ReadonlySet<string> };
 
 /**
- * Checks a history that may branch, because members run on old copies. Each write puts a new key, so the states form a tree.
+ * Checks a timeline that may branch, because members run on old copies. Each write puts a new key, so the states form a tree.
  * No state mixes two branches, and the cluster serves one branch at a time.
  */
 export class Branches {

@@ -81,7 +81,7 @@ export class SimulatedConnection implements Connection {
       [tokenKey]: token,
       [sessionKey]: session && toSessionMetadata(session),
       'quorate-cluster': attempt.isForAnyCluster === true ? null : this.#cluster,
-      'quorate-history': attempt.isForAnyCluster === true ? '0' : this.#history,
+      'quorate-history': attempt.isForAnyCluster === true ? '0' : this.#timeline,
     };
     // As over the network, the member gives up a little earlier, so that its reason arrives in time.
     const memberTimeoutMs = Math.max(1, Math.floor(timeoutMs - Math.min(timeoutMs / 10, 500)));
@@ -99,7 +99,7 @@ export class SimulatedConnection implements Connection {
     };
   }
 
-  get #history(): string {
+  get #timeline(): string {
     return (this.#credentials.historyId ?? 0n).toString(16);
   }
 
@@ -117,7 +117,7 @@ export class SimulatedConnection implements Connection {
       hasleader: requireLeader ? 'true' : null,
       'quorate-bookmarks': 'true',
       'quorate-cluster': this.#cluster,
-      'quorate-history': this.#history,
+      'quorate-history': this.#timeline,
     };
     return new SimulatedCall(socket, path, metadata, null);
   }

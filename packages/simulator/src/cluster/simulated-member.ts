@@ -25,7 +25,7 @@ import {
   type Replica,
   type VersionPolicy,
 } from '@quorate/replica';
-import { defaultVersionPolicy, type Description, historyTalkOf } from '@quorate/replica/internal';
+import { defaultVersionPolicy, type Description, timelineHandshakeOf } from '@quorate/replica/internal';
 import type { Identity } from '@quorate/storage';
 import type { MemoryFileSystem } from '@quorate/storage/testing';
 import type { SimulatedDisk } from '../disk/simulated-disk.ts';
@@ -185,7 +185,7 @@ export class SimulatedMember {
     return this.#process?.endpoint?.talk ?? null;
   }
 
-  /** The history in its identity file, as its last process knew it. */
+  /** The timeline in its identity file, as its last process knew it. */
   get history(): Identity['history'] {
     return this.#directory?.identity.history;
   }
@@ -206,7 +206,7 @@ export class SimulatedMember {
       settled,
       started,
       isIncomplete: settled === null || !hasReadLog,
-      history: endpoint ? historyTalkOf(endpoint.events)?.claim() : undefined,
+      history: endpoint ? timelineHandshakeOf(endpoint.events)?.claim() : undefined,
     };
   }
 

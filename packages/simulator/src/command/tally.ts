@@ -55,9 +55,9 @@ export class Tally {
     rollbacks: 0,
     raisedUnderFaults: 0,
     slipRuns: 0,
-    slipHistories: 0,
+    slipTimelines: 0,
     slipWrites: 0,
-    otherHistoryStops: 0,
+    otherTimelineStops: 0,
     rollbackStops: 0,
     staleAlarms: 0,
     slipReplacements: 0,
@@ -153,7 +153,7 @@ export class Tally {
       `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores, ${sum.backupTimes} dates, ${sum.backupRefusals} refusals and ${sum.backupDeadlines} deadlines checked`,
       `${sum.undos} mistakes undone, ${sum.undosResumed} by a resumed run, ${sum.undosFromBackup} from the backup`,
       `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
-      `${sum.slipRuns} runs with slips: ${sum.slipWrites} writes in ${sum.slipHistories} histories, ${sum.otherHistoryStops} stops for another history, ${sum.rollbackStops} for a rollback, ${sum.staleAlarms} alarms STALE, ${sum.slipReplacements} members replaced, ${sum.slipFaults} faults of links and disks, ${sum.slipRestores} restores`,
+      `${sum.slipRuns} runs with slips: ${sum.slipWrites} writes in ${sum.slipTimelines} histories, ${sum.otherTimelineStops} stops for another history, ${sum.rollbackStops} for a rollback, ${sum.staleAlarms} alarms STALE, ${sum.slipReplacements} members replaced, ${sum.slipFaults} faults of links and disks, ${sum.slipRestores} restores`,
       `slowest recovery ${(sum.slowestRecoveryMs / 1000).toFixed(1)} s`,
       `${sum.undecided} histories undecided${this.#seeds()}`,
     ].join('\n');
@@ -171,9 +171,9 @@ export class Tally {
   #addSlips(slips: SlipFigures): void {
     const sum = this.figures;
     sum.slipRuns += 1;
-    sum.slipHistories += slips.histories;
+    sum.slipTimelines += slips.timelines;
     sum.slipWrites += slips.writes;
-    sum.otherHistoryStops += slips.otherHistoryStops;
+    sum.otherTimelineStops += slips.otherTimelineStops;
     sum.rollbackStops += slips.rollbackStops;
     sum.staleAlarms += slips.staleAlarms;
     sum.slipReplacements += slips.replacements;

@@ -1,7 +1,7 @@
 import type { History } from './history.ts';
 import type { Model } from './model.ts';
 import { LinearizationSearch, type SearchLimits } from './search.ts';
-import { arrange } from './timeline.ts';
+import { arrange } from './prepared-history.ts';
 import { describeViolation, type Violation } from './violation.ts';
 
 /** The result of a check. Only `linearizable` means that the history is correct. */
@@ -31,19 +31,19 @@ export function checkLinearizable<State, Operation, Result>(
   history: History<Operation, Result>,
   limits: SearchLimits = defaultSearchLimits,
 ): Verdict<State, Operation, Result> {
-  const timeline = arrange(history);
-  const outcome = new LinearizationSearch(model, history, timeline, limits).run();
+  const prepared = arrange(history);
+  const outcome = new LinearizationSearch(model, history, prepared, limits).run();
   const work = { operations: history.length, steps: outcome.steps, configurations: outcome.configurations };
   switch (outcome.kind) {
     case 'linearizable':
       return { kind: 'linearizable', ...work };
     case 'violation':
-      return { kind: 'violation', violation: describeViolation(model, history, timeline, outcome), ...work };
+      return { kind: 'violation', violation: describeViolation(model, history, prepared, outcome), ...work };
     case 'undecided':
       return {
         kind: 'undecided',
         limit: outcome.limit,
-        reason: `gave up at ${outcome.limit} ${limits[outcome.limit]}, after ${outcome.position} of ${timeline.returns.length} returns`,
+        reason: `gave up at ${outcome.limit} ${limits[outcome.limit]}, after ${outcome.position} of ${prepared.returns.length} returns`,
         ...work,
       };
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { History } from './history.ts';
 import type { Model } from './model.ts';
 import { SearchMemory, type SearchPoint } from './search-memory.ts';
-import type { Timeline } from './timeline.ts';
+import type { PreparedHistory } from './prepared-history.ts';
 
 /** The limits of the search. */
 export type SearchLimits = {
@@ -58,7 +58,7 @@ type Frame<State> = {
 export class LinearizationSearch<State, Operation, Result> {
   readonly #model: Model<State, Operation, Result>;
   readonly #history: History<Operation, Result>;
-  readonly #timeline: Timeline;
+  readonly #prepared: PreparedHistory;
   readonly #limits: SearchLimits;
   readonly #onlyReads: readonly boolean[];
   /** For each unanswered operation, the previous one with the same effect. */
@@ -70,25 +70,25 @@ export class LinearizationSearch<State, Operation, Result> {
   constructor(
     model: Model<State, Operation, Result>,
     history: History<Operation, Result>,
-    timeline: Timeline,
+    prepared: PreparedHistory,
     limits: SearchLimits,
   ) {
     this.#model = model;
     this.#history = history;
-    this.#timeline = timeline;
+    this.#prepared = prepared;
     this.#limits = limits;
     this.#onlyReads = history.map(
       ({ operation, result }) => result !== null && model.onlyReads(operation, result),
     );
-    this.#predecessors = findPredecessors(model, history, timeline);
-    this.#memory = new SearchMemory(model, timeline.answeredWords);
+    this.#predecessors = findPredecessors(model, history, prepared);
+    this.#memory = new SearchMemory(model, prepared.answeredWords);
   }
 
   run(): SearchOutcome<State> {
     const stack: Frame<State>[] = [];
-    this.#enter(stack, 0, new Uint32Array(this.#timeline.words), this.#model.initial, null);
+    this.#enter(stack, 0, new Uint32Array(this.#prepared.words), this.#model.initial, null);
     for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
-      if (top.point.position === this.#timeline.returns.length)
+      if (top.point.position === this.#prepared.returns.length)
         return { kind: 'linearizable', ...this.#work() };
       const limit = this.#exhaustedLimit();
       const position = this.#deepest?.point.position ?? 0;
@@ -113,12 +113,12 @@ export class LinearizationSearch<State, Operation, Result> {
   /** Places another operation after the top point. Returns false if there is none left to try. */
   #tryNext(stack: Frame<State>[], top: Frame<State>): boolean {
     const { position, ordered, state } = top.point;
-    const open = this.#timeline.open[position] ?? [];
-    const choices = open.length + (this.#timeline.unknownCount[position] ?? 0);
+    const open = this.#prepared.open[position] ?? [];
+    const choices = open.length + (this.#prepared.unknownCount[position] ?? 0);
     while (top.tried < choices) {
       const choice = top.tried++;
       const answered = choice < open.length;
-      const operation = (answered ? open[choice] : this.#timeline.unknown[choice - open.length]) ?? 0;
+      const operation = (answered ? open[choice] : this.#prepared.unknown[choice - open.length]) ?? 0;
       if (this.#has(ordered, operation) || this.#onlyReads[operation] === true) continue;
       if (!answered && this.#isOutOfTurn(ordered, operation)) continue;
       const next = this.#step(state, operation);
@@ -151,7 +151,7 @@ export class LinearizationSearch<State, Operation, Result> {
     state: State,
     last: { readonly operation: number; readonly before: State | null } | null,
   ): void {
-    const { returns } = this.#timeline;
+    const { returns } = this.#prepared;
     const placed = last === null ? [] : [last.operation];
     let position = start;
     for (;;) {
@@ -173,7 +173,7 @@ export class LinearizationSearch<State, Operation, Result> {
   }
 
   #placeReads(position: number, ordered: Uint32Array, state: State, placed: number[]): void {
-    for (const operation of this.#timeline.open[position] ?? []) {
+    for (const operation of this.#prepared.open[position] ?? []) {
       if (this.#onlyReads[operation] !== true || this.#has(ordered, operation)) continue;
       if (this.#step(state, operation) === null) continue;
       this.#add(ordered, operation);
@@ -189,17 +189,17 @@ export class LinearizationSearch<State, Operation, Result> {
   }
 
   #has(ordered: Uint32Array, operation: number): boolean {
-    const slot = this.#timeline.slots[operation] ?? 0;
+    const slot = this.#prepared.slots[operation] ?? 0;
     return ((ordered[slot >>> 5] ?? 0) & (1 << (slot & 31))) !== 0;
   }
 
   #add(ordered: Uint32Array, operation: number): void {
-    const slot = this.#timeline.slots[operation] ?? 0;
+    const slot = this.#prepared.slots[operation] ?? 0;
     ordered[slot >>> 5] = (ordered[slot >>> 5] ?? 0) | (1 << (slot & 31));
   }
 
   #remove(ordered: Uint32Array, operation: number): void {
-    const slot = this.#timeline.slots[operation] ?? 0;
+    const slot = this.#prepared.slots[operation] ?? 0;
     ordered[slot >>> 5] = (ordered[slot >>> 5] ?? 0) & ~(1 << (slot & 31));
   }
 }
@@ -207,11 +207,11 @@ export class LinearizationSearch<State, Operation, Result> {
 function findPredecessors<State, Operation, Result>(
   model: Model<State, Operation, Result>,
   history: History<Operation, Result>,
-  timeline: Timeline,
+  prepared: PreparedHistory,
 ): ReadonlyMap<number, number> {
   const predecessors = new Map<number, number>();
   const latest = new Map<string, number>();
-  for (const position of timeline.unknown) {
+  for (const position of prepared.unknown) {
     const record = history[position];
     const effect = record === undefined ? null : model.effect(record.operation);
     if (effect === null) continue;

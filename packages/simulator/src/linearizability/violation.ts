@@ -1,7 +1,7 @@
 import type { History, OperationRecord } from './history.ts';
 import type { Model } from './model.ts';
 import type { SearchPoint } from './search-memory.ts';
-import type { Timeline } from './timeline.ts';
+import type { PreparedHistory } from './prepared-history.ts';
 
 /** Explains why a history is not linearizable, by the end of its shortest beginning that has no valid order. */
 export type Violation<State, Operation, Result> = {
@@ -25,7 +25,7 @@ const comparedMax = 1_000;
 export function describeViolation<State, Operation, Result>(
   model: Model<State, Operation, Result>,
   history: History<Operation, Result>,
-  timeline: Timeline,
+  prepared: PreparedHistory,
   outcome: {
     readonly position: number;
     readonly reached: readonly SearchPoint<State>[];
@@ -35,10 +35,10 @@ export function describeViolation<State, Operation, Result>(
   const pick = (positions: readonly number[]): History<Operation, Result> =>
     positions.flatMap((position) => history[position] ?? []);
   const { position } = outcome;
-  const [failing] = pick(timeline.returns.slice(position, position + 1));
+  const [failing] = pick(prepared.returns.slice(position, position + 1));
   if (failing === undefined) throw new RangeError('the search did not stop at a return');
-  const unknown = timeline.unknown.slice(0, timeline.unknownCount[position] ?? 0);
-  const concurrent = pick([...(timeline.open[position] ?? []).slice(1), ...unknown]);
+  const unknown = prepared.unknown.slice(0, prepared.unknownCount[position] ?? 0);
+  const concurrent = pick([...(prepared.open[position] ?? []).slice(1), ...unknown]);
   const order = pick(outcome.order);
   const states = distinct(
     model,

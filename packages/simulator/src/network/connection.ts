@@ -1,6 +1,6 @@
 import type { MemberId } from '@quorate/raft';
 import type { Peer } from '@quorate/replica';
-import { areOfOtherHistories, historyTalkOf } from '@quorate/replica/internal';
+import { areOfOtherTimelines, timelineHandshakeOf } from '@quorate/replica/internal';
 import { hostOfUrl, urlOfHost } from './host-url.ts';
 import type { Endpoint, Parcel, Wire } from './wire.ts';
 
@@ -251,11 +251,11 @@ export class Connection {
     });
   }
 
-  /** The process at the member's address, unless it is of another cluster, or another member of this history. */
+  /** The process at the member's address, unless it is of another cluster, or another member of this timeline. */
   #answering(): Endpoint | null {
     const peer = this.#wire.endpointAt(this.toHost);
     if (peer === null || peer.introduction?.clusterId !== this.from.introduction?.clusterId) return null;
-    return peer.id === this.to || haveOtherHistories(this.from, peer) ? peer : null;
+    return peer.id === this.to || haveOtherTimelines(this.from, peer) ? peer : null;
   }
 
   /** Greets the peer, with the checks of the server's transport in their order. */
@@ -276,12 +276,12 @@ export class Connection {
       this.#connectAfter(refusedRetryMs * 1000);
       return;
     }
-    if (haveOtherHistories(this.from, peer)) {
-      const theirs = historyTalkOf(peer.events);
+    if (haveOtherTimelines(this.from, peer)) {
+      const theirs = timelineHandshakeOf(peer.events);
       const summary = theirs?.summary() ?? null;
       this.#connectAfter(summary === null ? this.#backoffUs() : refusedRetryMs * 1000);
       if (theirs !== null && summary !== null)
-        historyTalkOf(this.from.events)?.met(this.to, summary, theirs.claim());
+        timelineHandshakeOf(this.from.events)?.met(this.to, summary, theirs.claim());
       return;
     }
     const own = this.#wire.sideOf(this.from);
@@ -342,7 +342,7 @@ export class Connection {
   }
 }
 
-function haveOtherHistories(one: Endpoint, other: Endpoint): boolean {
-  const [own, theirs] = [one, other].map(({ events }) => historyTalkOf(events)?.claim());
-  return own !== undefined && theirs !== undefined && areOfOtherHistories(own, theirs);
+function haveOtherTimelines(one: Endpoint, other: Endpoint): boolean {
+  const [own, theirs] = [one, other].map(({ events }) => timelineHandshakeOf(events)?.claim());
+  return own !== undefined && theirs !== undefined && areOfOtherTimelines(own, theirs);
 }

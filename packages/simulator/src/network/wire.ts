@@ -20,7 +20,7 @@ export type Endpoint = {
   readonly introduction?: Introduction | undefined;
 };
 
-/** What a process says and believes when a connection opens, beside its claim of a history. */
+/** What a process says and believes when a connection opens, beside its claim of a timeline. */
 export type Introduction = {
   readonly clusterId: bigint;
   /** Whether no peer can know yet that the member has run with this directory. */

@@ -1,6 +1,6 @@
 import type { RandomStream } from '@quorate/raft/testing';
 
-/** How a history begins: on empty volumes, or from a snapshot that is restored on every host or on the first one. */
+/** How a timeline begins: on empty volumes, or from a snapshot that is restored on every host or on the first one. */
 export type Beginning = 'bootstrap' | 'restore-each' | 'restore-one';
 
 /** Some hosts run with other volumes for a while, and then get their own back. Hosts are numbered from 0. */

@@ -8,7 +8,7 @@ import { judgeDrills } from '../backup/drill-judge.ts';
 import { Drills } from '../backup/drills.ts';
 import { SimulatedBucket } from '../backup/simulated-bucket.ts';
 import { loggedStates } from '../backup/time-rule.ts';
-import { slowingFaults, Timeline } from '../backup/timeline.ts';
+import { slowingFaults, TrueTimes } from '../backup/true-times.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Life } from '../host/life.ts';
 import type { BackupPlan, RunPlan } from '../plan/plan.ts';
@@ -48,7 +48,7 @@ const settleMaxMs = 20_000;
 /** The continuous backup of a run, and its judge. */
 export class BackupWorkload implements Workload {
   readonly bucket: SimulatedBucket;
-  readonly timeline: Timeline;
+  readonly trueTimes: TrueTimes;
   readonly #drills: Drills;
   readonly #run: RunPlan;
   readonly #plan: BackupPlan;
@@ -64,8 +64,8 @@ export class BackupWorkload implements Workload {
     this.#plan = plan;
     this.#parts = parts;
     this.bucket = new SimulatedBucket(plan, parts.kernel, parts.trace, seededRandom(run.seed, 'bucket'));
-    this.timeline = new Timeline(run, parts);
-    this.#drills = new Drills(parts, this.bucket, this.timeline);
+    this.trueTimes = new TrueTimes(run, parts);
+    this.#drills = new Drills(parts, this.bucket, this.trueTimes);
   }
 
   get figures(): BackupFigures {
@@ -126,12 +126,12 @@ export class BackupWorkload implements Workload {
 
   /** Runs the last drills, and compares all of them with the committed `entries`. */
   async restore(entries: readonly Entry[], { truth, revisions }: LogReplay): Promise<Violation | null> {
-    const { timeline } = this;
+    const { trueTimes } = this;
     const source = { bucket: this.bucket.ever, sealer: plainSealer() };
     for (const change of this.bucket.changes) {
       const object = parseObjectName(change.name);
       if (change.bytes === null || object?.kind !== 'segment') continue;
-      timeline.uploadedSegment(
+      trueTimes.uploadedSegment(
         change,
         await readSegment(source, object),
         revisions[object.firstIndex - 2] ?? 1,
@@ -141,7 +141,7 @@ export class BackupWorkload implements Workload {
     return judgeDrills(this.#drills.done, {
       entries,
       truth,
-      timeline,
+      trueTimes,
       states: loggedStates(entries, revisions),
     });
   }

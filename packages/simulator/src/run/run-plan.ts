@@ -228,7 +228,7 @@ class Run {
     this.#kernel.schedule(this.#plan.durationMs * 1000, () => this.#recover());
     try {
       await this.#kernel.run(Number.MAX_SAFE_INTEGER, () => {
-        this.#backup?.timeline.observe();
+        this.#backup?.trueTimes.observe();
         return this.#isOver;
       });
       if (this.#violation === null) {
@@ -278,7 +278,7 @@ class Run {
     };
   }
 
-  /** The slips come first, and have their own hosts and time, because the checkers of the run assume one history. */
+  /** The slips come first, and have their own hosts and time, because the checkers of the run assume one timeline. */
   async #makeSlips(): Promise<void> {
     const { slips } = this.#plan;
     if (slips === undefined) return;

@@ -19,9 +19,9 @@ export class UndoWorkload implements Workload {
   readonly #undoer: Undoer;
   readonly #programs: Programs;
 
-  constructor({ bucket, timeline }: BackupWorkload, parts: RunParts) {
+  constructor({ bucket, trueTimes }: BackupWorkload, parts: RunParts) {
     const disk = new MemoryDisk({ random: seededRandom(parts.cluster.plan.seed, 'undo.disk') });
-    this.#undoer = new Undoer(disk, bucket, timeline);
+    this.#undoer = new Undoer(disk, bucket, trueTimes);
     this.#programs = new Programs(parts);
   }
 

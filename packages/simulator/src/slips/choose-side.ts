@@ -46,7 +46,7 @@ export function chooseSide(judge: CopyJudge, keeps: 'real' | 'copies'): Side | n
   return {
     volumes: [...chosen.values()].map(([volume]) => volume),
     writes: [...newest.writes].flatMap(([key, index]) =>
-      index <= committed.index && judge.histories.acknowledged.has(key) ? key : [],
+      index <= committed.index && judge.timelines.acknowledged.has(key) ? key : [],
     ),
   };
 }

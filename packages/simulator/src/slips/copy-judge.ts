@@ -22,7 +22,7 @@ import { VolumeRecord } from './volume-record.ts';
 
 /** Judges a run in which members are set back to old copies of their volumes. DESIGN.md, "Old copies", has the rules. */
 export class CopyJudge implements VolumeWatcher, ClientWatcher {
-  readonly histories: Branches;
+  readonly timelines: Branches;
   /** The last entry that was committed before the first copy was mounted. */
   realEnd: LogPosition = { leadership: bootstrap, index: 0 };
   /** The writes that the operator has seen in the backup. */
@@ -49,14 +49,14 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
   constructor(world: SlipWorld, hosts: readonly SlipHost[]) {
     this.#world = world;
     this.#hosts = hosts;
-    this.histories = new Branches(world.report);
+    this.timelines = new Branches(world.report);
   }
 
   get figures(): JudgedFigures {
     return {
-      histories: this.histories.count,
-      writes: this.histories.acknowledged.size,
-      otherHistoryStops: this.#stops['other-history'].size,
+      timelines: this.timelines.count,
+      writes: this.timelines.acknowledged.size,
+      otherTimelineStops: this.#stops['other-history'].size,
       rollbackStops: this.#stops.damaged.size,
       replacements: this.#replacements,
       staleAlarms: this.#reportIds.size,
@@ -83,16 +83,16 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     this.recordOf(volume).refusal = null;
     if (before === volume) return;
     this.#changedAtUs = this.#world.kernel.nowUs;
-    this.histories.changeVolumes();
+    this.timelines.changeVolumes();
   }
 
   acknowledged(key: string): void {
-    this.histories.acknowledge(key);
+    this.timelines.acknowledge(key);
   }
 
   reads(): (volume: Volume, replica: Replica) => void {
     const { kernel, plan } = this.#world;
-    const start = this.histories.beginRead();
+    const start = this.timelines.beginRead();
     // A leader with a lease answers without asking the hosts, whose volumes may have changed.
     const leaseUs = plan.reads === 'lease' ? plan.tickMs * plan.electionTimeoutTicks * 1000 : 0;
     const confirmedUs = kernel.nowUs - leaseUs;
@@ -100,7 +100,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
       if (this.#changedAtUs !== null && this.#changedAtUs >= confirmedUs) return;
       const holding = holdingOf(volume, replica);
       const members = membersOf(replica.status().configuration);
-      for (const key of this.histories.observeRead(holding, start)) {
+      for (const key of this.timelines.observeRead(holding, start)) {
         const what = `${holding.who} serves without the acknowledged ${key}`;
         const holders = this.#hosts
           .flatMap((host) => (host.volume === null ? [] : this.recordOf(host.volume)))
@@ -116,7 +116,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     const record = this.recordOf(volume);
     record.memberId = owner.memberId;
     this.#met.set(volume, new Map());
-    this.#earlierWrites.set(volume, new Set(this.histories.acknowledged));
+    this.#earlierWrites.set(volume, new Set(this.timelines.acknowledged));
     let leader = bootstrap;
     let observedIndex = 0;
     const observer: RunObserver = {
@@ -154,7 +154,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     this.#replacements += 1;
     const admitting = [...this.#records.values()].filter(({ namedIds }) => namedIds.has(memberId));
     const lost = [...this.recordOf(volume).writes.keys()].find(
-      (key) => this.histories.acknowledged.has(key) && !admitting.some(({ writes }) => writes.has(key)),
+      (key) => this.timelines.acknowledged.has(key) && !admitting.some(({ writes }) => writes.has(key)),
     );
     if (lost !== undefined)
       this.#fail('kept-copies', `the volume ${volume.name} is given up for a cluster that lacks ${lost}`);
@@ -192,7 +192,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     const entries = output.persist?.entries ?? [];
     if (entries.length > 0 || input.type === 'snapshot-installed') record.follow(leader, core);
     if (core.role === 'leader')
-      for (const entry of entries) for (const key of writesIn([entry]).keys()) this.histories.propose(key);
+      for (const entry of entries) for (const key of writesIn([entry]).keys()) this.timelines.propose(key);
     record.stepped(core);
     for (const [key, { index }] of writesIn(output.entriesToApply))
       if (!record.writes.has(key)) record.writes.set(key, index);
@@ -206,7 +206,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
   #observe(volume: Volume, replica: Replica): void {
     const { store } = replica;
     const { writes } = this.recordOf(volume);
-    const keys = new Set(this.histories.observe(holdingOf(volume, replica)));
+    const keys = new Set(this.timelines.observe(holdingOf(volume, replica)));
     for (const [key, index] of writes) {
       if (index <= store.appliedIndex && !keys.has(key))
         this.#fail('kept-copies', `the volume ${volume.name} has lost ${key} at index ${store.appliedIndex}`);
@@ -215,7 +215,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     for (const { id, description } of standingStaleReports(store)) {
       if (this.#reportIds.has(id)) continue;
       this.#reportIds.add(id);
-      if (this.#changedAtUs === null || this.histories.applied.isSubsetOf(keys))
+      if (this.#changedAtUs === null || this.timelines.applied.isSubsetOf(keys))
         this.#fail('false-alarm', `${volume.name} lacks no write, and has the alarm STALE: ${description}`);
     }
   }

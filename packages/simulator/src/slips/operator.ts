@@ -22,7 +22,7 @@ export type OperatorParts<Judge> = {
   readonly backup: SlipBackup | null;
 };
 
-/** Makes the slip of the plan, and then gives each history its own volumes back. */
+/** Makes the slip of the plan, and then gives each timeline its own volumes back. */
 export class Operator {
   readonly #world: SlipWorld;
   readonly #hosts: readonly SlipHost[];
@@ -52,24 +52,24 @@ export class Operator {
     this.#troublemaker.stop();
     this.#backup?.bucket.endFaults();
     const backedUp: (readonly string[])[] = [];
-    for (const history of this.#judge.servedHistories) {
-      await this.#bringBack(history);
-      if (this.#backup !== null) backedUp.push(await this.#awaitBackup(this.#backup, history));
+    for (const timeline of this.#judge.servedTimelines) {
+      await this.#bringBack(timeline);
+      if (this.#backup !== null) backedUp.push(await this.#awaitBackup(this.#backup, timeline));
       for (const writes of backedUp.slice(0, -1)) {
         if ((await this.#backup?.has(writes)) === true) continue;
-        const explanation = `the backup has lost writes up to ${writes.at(-1)} while the history of ${history} ran`;
+        const explanation = `the backup has lost writes up to ${writes.at(-1)} while the history of ${timeline} ran`;
         this.#world.report({ property: 'backup-histories', explanation });
       }
     }
     await this.#backup?.checkChoice();
   }
 
-  /** Resolves with the writes that the running history has acknowledged so far, when the bucket has them. */
-  async #awaitBackup(backup: SlipBackup, history: string): Promise<readonly string[]> {
-    const { histories } = this.#judge;
-    const writes = [...histories.acknowledged].filter((key) => histories.historyOf(key) === history);
+  /** Resolves with the writes that the running timeline has acknowledged so far, when the bucket has them. */
+  async #awaitBackup(backup: SlipBackup, timeline: string): Promise<readonly string[]> {
+    const { timelines } = this.#judge;
+    const writes = [...timelines.acknowledged].filter((key) => timelines.timelineOf(key) === timeline);
     await this.#control.until(
-      `the backup has the history that begins with ${history}`,
+      `the backup has the history that begins with ${timeline}`,
       async () => backup.has(writes),
       300,
     );
@@ -232,11 +232,11 @@ export class Operator {
     await this.#control.establish(this.#hosts.flatMap(({ volume }) => volume ?? []));
   }
 
-  /** Starts the hosts that have a volume of this history, and no others. Each of them must serve, and one must take a write. */
-  async #bringBack(history: string): Promise<void> {
+  /** Starts the hosts that have a volume of this timeline, and no others. Each of them must serve, and one must take a write. */
+  async #bringBack(timeline: string): Promise<void> {
     const { network, random, trace } = this.#world;
-    const volumes = this.#judge.volumesOf(history);
-    trace.story('operator', `brings back the history that begins with ${history}`);
+    const volumes = this.#judge.volumesOf(timeline);
+    trace.story('operator', `brings back the history that begins with ${timeline}`);
     for (const host of this.#hosts) host.stop();
     network.heal();
     this.#client.served.clear();
@@ -267,6 +267,6 @@ export class Operator {
     const snapshot = store.openSnapshot();
     this.#snapshot = [...snapshot.chunks()];
     snapshot.close();
-    this.#judge.histories.restore(restoredClusterId, keysOf(store));
+    this.#judge.timelines.restore(restoredClusterId, keysOf(store));
   }
 }

@@ -25,31 +25,31 @@ async function run(
   return { ...figures, story: trace.lines.join('\n') };
 }
 
-test('a volume that returns to a second bootstrap stops its member, and both histories come back', async () => {
+test('a volume that returns to a second bootstrap stops its member, and both timelines come back', async () => {
   const slip = { kind: 'missing-volumes', ...everyHost, replacesMember: true } as const;
-  const { histories, otherHistoryStops, story } = await run(slip);
-  assert.deepEqual({ histories, otherHistoryStops }, { histories: 2, otherHistoryStops: 1 });
+  const { timelines, otherTimelineStops, story } = await run(slip);
+  assert.deepEqual({ timelines, otherTimelineStops }, { timelines: 2, otherTimelineStops: 1 });
   assert.equal((await run(slip)).story, story, 'the same plan gives the same story');
 });
 
 test('an empty initial member learns from the greeting that it has run before', async () => {
-  const { histories, story } = await run(
+  const { timelines, story } = await run(
     { kind: 'missing-volumes', ...everyHost, hosts: [2], areOthersDown: false },
     true,
   );
-  assert.equal(histories, 1);
+  assert.equal(timelines, 1);
   assert.match(story, /n3 +ends itself while running: member 3 has run before/);
 });
 
 test('a volume of an earlier restore that has lost its log is not given up for a later restore', async () => {
   const swap = { ...everyHost, replacesMember: true, losesLog: true };
-  const { histories, story } = await run({
+  const { timelines, story } = await run({
     kind: 'second-restore',
     ...swap,
     first: 'restore-each',
     second: 'restore-one',
   });
-  assert.equal(histories, 3);
+  assert.equal(timelines, 3);
   assert.match(story, /n3 +the unusable data in data-dir is of history/);
 });
 
@@ -58,14 +58,14 @@ test('a rolled-back member stops, and replaces itself', async () => {
   assert.deepEqual({ rollbackStops, replacements }, { rollbackStops: 1, replacements: 1 });
 });
 
-test('two histories share a bucket under partitions and faults of disks, and each can be restored', async () => {
+test('two timelines share a bucket under partitions and faults of disks, and each can be restored', async () => {
   const slip = { kind: 'missing-volumes', ...everyHost, replacesMember: true } as const;
-  const { histories, faults, restores, story } = await run({
+  const { timelines, faults, restores, story } = await run({
     ...slip,
     troubles: slipTroubles,
     hasBackup: true,
   });
-  assert.equal(histories, 2);
+  assert.equal(timelines, 2);
   assert(faults > 0 && restores >= 2);
   assert.equal((await run({ ...slip, troubles: slipTroubles, hasBackup: true })).story, story);
 });
@@ -74,14 +74,14 @@ const oldCopies = { kind: 'old-copies', hosts: [0, 1, 2], taken: 'stopped', othe
 
 test('a real volume that returns to old copies stops their cluster, and either side can be kept', async () => {
   for (const keeps of ['real', 'copies'] as const) {
-    const { histories, otherHistoryStops, staleAlarms, story } = await run({
+    const { timelines, otherTimelineStops, staleAlarms, story } = await run({
       ...oldCopies,
       back: [1],
       keeps,
     });
     assert.deepEqual(
-      { histories, otherHistoryStops, staleAlarms },
-      { histories: 2, otherHistoryStops: 1, staleAlarms: 1 },
+      { timelines, otherTimelineStops, staleAlarms },
+      { timelines: 2, otherTimelineStops: 1, staleAlarms: 1 },
     );
     assert.match(story, keeps === 'real' ? /keeps the data of real-n/ : /keeps the data of copy-n/);
   }

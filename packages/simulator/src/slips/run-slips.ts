@@ -44,7 +44,7 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
   const world = { plan, slips, kernel, trace, network, random, report };
   const hosts: SlipHost[] = [];
   const judge = slips.kind === 'old-copies' ? new CopyJudge(world, hosts) : new SlipJudge(report, hosts);
-  const backup = slips.hasBackup === true ? new SlipBackup(world, judge.histories) : null;
+  const backup = slips.hasBackup === true ? new SlipBackup(world, judge.timelines) : null;
   while (hosts.length < plan.members)
     hosts.push(new SlipHost(world, hosts, judge, (host, life) => backup?.optionsOf(host, life)));
   const troublemaker = new Troublemaker(world, hosts);

@@ -5,7 +5,7 @@ import type { BackupOptions } from '@quorate/replica';
 import { openMemoryReader, plainSealer } from '@quorate/replica/testing/plain-backup';
 import { strictObserver } from '../backup/drill.ts';
 import { SimulatedBucket } from '../backup/simulated-bucket.ts';
-import type { OneHistory } from '../checkers/one-history.ts';
+import type { OneTimeline } from '../checkers/one-timeline.ts';
 import type { Life } from '../host/life.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
 import { drawBackup } from '../plan/draw-backup.ts';
@@ -21,19 +21,19 @@ const forkObserver: typeof strictObserver = {
   },
 };
 
-/** The one bucket to which the members of all histories upload, because all have the same options. */
+/** The one bucket to which the members of all timelines upload, because all have the same options. */
 export class SlipBackup {
   readonly bucket: SimulatedBucket;
   readonly #world: SlipWorld;
   readonly #plan: BackupPlan;
-  readonly #histories: Pick<OneHistory, 'observe'>;
+  readonly #timelines: Pick<OneTimeline, 'observe'>;
   /** The writes that a restore gives, by chain and log index. */
   readonly #restored = new Map<string, readonly string[]>();
 
-  constructor(world: SlipWorld, histories: Pick<OneHistory, 'observe'>) {
+  constructor(world: SlipWorld, timelines: Pick<OneTimeline, 'observe'>) {
     this.#world = world;
     this.#plan = drawBackup(seededRandom(world.plan.seed, 'slips.backup'), world.plan, true);
-    this.#histories = histories;
+    this.#timelines = timelines;
     const random = seededRandom(world.plan.seed, 'slips.bucket');
     this.bucket = new SimulatedBucket(this.#plan, world.kernel, world.trace, random);
   }
@@ -47,7 +47,7 @@ export class SlipBackup {
     return { bucket: this.bucket.connect(host, life), sealer: plainSealer(), retentionMs, limits };
   }
 
-  /** Whether one restore gives all these writes. Restores the end of every span, which must be a state of one history. */
+  /** Whether one restore gives all these writes. Restores the end of every span, which must be a state of one timeline. */
   async has(writes: readonly string[]): Promise<boolean> {
     const ends = await this.#ends();
     return ends.some(({ own }) => writes.every((key) => own.includes(key)));
@@ -58,7 +58,7 @@ export class SlipBackup {
     return new Set((await this.#ends()).flatMap(({ own }) => own));
   }
 
-  /** If several histories of a cluster id have writes in the bucket, the operator must be asked to choose. */
+  /** If several timelines of a cluster id have writes in the bucket, the operator must be asked to choose. */
   async checkChoice(): Promise<void> {
     const written = (await this.#ends()).filter(({ own }) => own.length > 0);
     for (const [clusterId, ends] of Map.groupBy(written, (end) => end.clusterId)) {
@@ -102,7 +102,7 @@ export class SlipBackup {
       await reader.locate({ kind: 'index', index: end.index }),
       this.#world.slips.kind === 'old-copies' ? forkObserver : strictObserver,
     );
-    return this.#histories.observe({
+    return this.#timelines.observe({
       who: `the backup ${name}`,
       clusterId,
       historyId,

@@ -15,7 +15,7 @@ export interface ClientWatcher {
   reads(): (volume: Volume, replica: Replica) => void;
 }
 
-/** Writes new keys and reads all keys, at any host whose member is ready for clients, whatever history that has. */
+/** Writes new keys and reads all keys, at any host whose member is ready for clients, whatever timeline that has. */
 export class SlipClient {
   isWriting = false;
   /** The volumes whose members have answered a linearizable read since this was last cleared. */

@@ -146,7 +146,7 @@ export class SlipHost implements AskedHost {
     process.answer = withoutMember(volume.setup.clusterId, former !== null);
     const search = new StartSearch({ world, hosts, volume, life, former });
     const owner = await search.run();
-    this.#keptVolume = search.hasMetOtherHistory ? volume : null;
+    this.#keptVolume = search.hasMetOtherTimeline ? volume : null;
     if (owner === null || former === null) return owner;
     trace.story(owner.name, `gives up its data, which is unusable (${loss}), and joins as a new member`);
     this.#watcher.replaces(volume, owner);

@@ -5,7 +5,7 @@ import { type Identity, StorageError } from '@quorate/storage';
 import { CoreInvariants } from '../checkers/core-invariants.ts';
 import { KeptCopies } from '../checkers/kept-copies.ts';
 import { NoStaleAlarm } from '../checkers/no-stale-alarm.ts';
-import { type Holding, OneHistory, type Position } from '../checkers/one-history.ts';
+import { type Holding, OneTimeline, type Position } from '../checkers/one-timeline.ts';
 import type { Report, RunObserver } from '../cluster/run-observer.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import type { ClientWatcher } from './slip-client.ts';
@@ -13,11 +13,11 @@ import type { SlipHost, VolumeWatcher } from './slip-host.ts';
 import type { Volume } from './volume.ts';
 
 export type JudgedFigures = {
-  /** The histories or branches in which a write was acknowledged, and those writes. */
-  readonly histories: number;
+  /** The timelines or branches in which a write was acknowledged, and those writes. */
+  readonly timelines: number;
   readonly writes: number;
-  /** The volumes on which a member stopped because it met another history, or was rolled back. */
-  readonly otherHistoryStops: number;
+  /** The volumes on which a member stopped because it met another timeline, or was rolled back. */
+  readonly otherTimelineStops: number;
   readonly rollbackStops: number;
   /** How often a host gave up its data, and joined as a new member. */
   readonly replacements: number;
@@ -46,7 +46,7 @@ type Dossier = {
 
 /** Feeds the checkers with what happens on all volumes, and demands a slip that explains each stop of a member. */
 export class SlipJudge implements VolumeWatcher, ClientWatcher {
-  readonly histories: OneHistory;
+  readonly timelines: OneTimeline;
   readonly #report: Report;
   readonly #hosts: readonly SlipHost[];
   /** In the order of the last start. */
@@ -55,41 +55,41 @@ export class SlipJudge implements VolumeWatcher, ClientWatcher {
   constructor(report: Report, hosts: readonly SlipHost[]) {
     this.#report = report;
     this.#hosts = hosts;
-    this.histories = new OneHistory(report);
+    this.timelines = new OneTimeline(report);
   }
 
   get figures(): JudgedFigures {
     return {
-      histories: this.servedHistories.length,
-      writes: this.histories.acknowledged.size,
-      otherHistoryStops: this.stoppedWith('other-history').length,
+      timelines: this.servedTimelines.length,
+      writes: this.timelines.acknowledged.size,
+      otherTimelineStops: this.stoppedWith('other-history').length,
       rollbackStops: this.stoppedWith('damaged').filter(({ harm }) => harm === 'rolled-back').length,
       replacements: [...this.#dossiers.values()].reduce((sum, { replacements }) => sum + replacements, 0),
       staleAlarms: 0,
     };
   }
 
-  /** The histories in which a write was acknowledged. */
-  get servedHistories(): readonly string[] {
+  /** The timelines in which a write was acknowledged. */
+  get servedTimelines(): readonly string[] {
     return [
-      ...new Set([...this.histories.acknowledged].flatMap((key) => this.histories.historyOf(key) ?? [])),
+      ...new Set([...this.timelines.acknowledged].flatMap((key) => this.timelines.timelineOf(key) ?? [])),
     ];
   }
 
   /**
-   * The right volumes of a history. For each host, that is the one with its present member, which may have replaced an earlier
-   * one and have no write yet. Without such a volume, it is the last one that ran with writes of this history.
+   * The right volumes of a timeline. For each host, that is the one with its present member, which may have replaced an earlier
+   * one and have no write yet. Without such a volume, it is the last one that ran with writes of this timeline.
    */
-  volumesOf(history: string): readonly Volume[] {
+  volumesOf(timeline: string): readonly Volume[] {
     const dossiers = [...this.#dossiers];
-    const own = dossiers.filter(([, { copies }]) => copies.history === history);
+    const own = dossiers.filter(([, { copies }]) => copies.timeline === timeline);
     const [latest] = own
       .flatMap(([, { committed }]) => committed ?? [])
       .toSorted((one, other) => other.index - one.index);
     const members = latest === undefined ? [] : membersOf(latest.configuration);
     const present = dossiers.filter(([{ initialMember }, { copies, memberId }]) => {
-      // Initial members have the same ids in every history.
-      const isOwn = copies.history === history || memberId !== initialMember.id;
+      // Initial members have the same ids in every timeline.
+      const isOwn = copies.timeline === timeline || memberId !== initialMember.id;
       return isOwn && members.some((id) => id === memberId);
     });
     return [...new Map([...own, ...present].map(([volume]) => [volume.initialMember.host, volume])).values()];
@@ -101,12 +101,12 @@ export class SlipJudge implements VolumeWatcher, ClientWatcher {
   }
 
   acknowledged(key: string): void {
-    this.histories.acknowledge(key);
+    this.timelines.acknowledge(key);
   }
 
   reads(): (volume: Volume, replica: Replica) => void {
-    const acknowledgedCount = this.histories.acknowledged.size;
-    return (volume, replica) => this.histories.observeRead(holdingOf(volume, replica), acknowledgedCount);
+    const acknowledgedCount = this.timelines.acknowledged.size;
+    return (volume, replica) => this.timelines.observeRead(holdingOf(volume, replica), acknowledgedCount);
   }
 
   starts(volume: Volume, owner: Identity, host: SlipHost): readonly RunObserver[] {
@@ -123,7 +123,7 @@ export class SlipJudge implements VolumeWatcher, ClientWatcher {
       coreRestored: (_member, core) => noteMembers(dossier, core),
       processDied: () => dossier.copies.crash(durableIndex),
       coreStepped: (_member, core, input, { persist, events, entriesToApply }) => {
-        for (const [key, position] of writesIn(entriesToApply)) this.histories.commit(key, position);
+        for (const [key, position] of writesIn(entriesToApply)) this.timelines.commit(key, position);
         ({ durableIndex } = core.state.persistence);
         dossier.committed = core.committedConfiguration ?? dossier.committed;
         if (events.some(({ type }) => type === 'configuration-changed')) noteMembers(dossier, core);
@@ -135,7 +135,7 @@ export class SlipJudge implements VolumeWatcher, ClientWatcher {
         const { isInstalling, appliedIndex } = replica.store;
         if (isInstalling || appliedIndex === observedIndex) return;
         observedIndex = appliedIndex;
-        dossier.copies.observe(appliedIndex, this.histories.observe(holdingOf(volume, replica)));
+        dossier.copies.observe(appliedIndex, this.timelines.observe(holdingOf(volume, replica)));
       },
     };
     return [observer, new CoreInvariants(this.#report), new NoStaleAlarm(this.#report)];
@@ -175,29 +175,29 @@ export class SlipJudge implements VolumeWatcher, ClientWatcher {
     }
   }
 
-  /** A volume without writes is of another history only if the operator has set up the two, or their peers, separately. */
+  /** A volume without writes is of another timeline only if the operator has set up the two, or their peers, separately. */
   #mayDiffer(one: Volume, other: Volume): boolean {
-    const [own, theirs] = [this.#historyOf(one), this.#historyOf(other)];
+    const [own, theirs] = [this.#timelineOf(one), this.#timelineOf(other)];
     if (own !== null && theirs !== null) return own !== theirs;
-    const history = own ?? theirs;
+    const timeline = own ?? theirs;
     const kin = [...this.#dossiers.keys()].filter(
-      (each) => history !== null && this.#historyOf(each) === history,
+      (each) => timeline !== null && this.#timelineOf(each) === timeline,
     );
     return [other, ...kin].some(({ setup }) => setup !== one.setup);
   }
 
   #areKnownToDiffer(one: Volume, other: Volume): boolean {
-    const [own, theirs] = [this.#historyOf(one), this.#historyOf(other)];
+    const [own, theirs] = [this.#timelineOf(one), this.#timelineOf(other)];
     return own !== null && theirs !== null && own !== theirs;
   }
 
-  #historyOf(volume: Volume): string | null {
-    return this.#dossierOf(volume).copies.history;
+  #timelineOf(volume: Volume): string | null {
+    return this.#dossierOf(volume).copies.timeline;
   }
 
   #dossierOf(volume: Volume): Dossier {
     const dossier = this.#dossiers.get(volume) ?? {
-      copies: new KeptCopies(this.#report, volume.name, this.histories),
+      copies: new KeptCopies(this.#report, volume.name, this.timelines),
       memberIds: new Set(),
       memberId: null,
       committed: null,

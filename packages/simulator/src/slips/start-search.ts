@@ -38,7 +38,7 @@ export type SearchParts = {
 /** Repeats the production `decideStart` over the simulated network, as the server's `bootstrapOrJoin` does. */
 export class StartSearch {
   /** Whether the process has refused to start because the cluster lacks its data. */
-  hasMetOtherHistory = false;
+  hasMetOtherTimeline = false;
   readonly #parts: SearchParts;
   readonly #isToldNew: boolean;
   #admittedAs: MemberId | null = null;
@@ -65,7 +65,7 @@ export class StartSearch {
           (await this.#apply(world.random.pick(decision.urls), decision.admission)) ?? this.#admittedAs;
       } else {
         if (told !== String(decision.reason)) world.trace.story(name, (told = String(decision.reason)));
-        this.hasMetOtherHistory = decision.kind === 'other-history';
+        this.hasMetOtherTimeline = decision.kind === 'other-history';
         if (decision.kind !== 'wait') return null;
       }
       await new Promise<void>((resolve) => {

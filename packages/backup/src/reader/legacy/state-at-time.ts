@@ -138,7 +138,7 @@ class TimeSearch {
     return named;
   }
 
-  /** The searches in all spans of this history, in the order of their entries. */
+  /** The searches in all spans of this timeline, in the order of their entries. */
   #searches(): readonly TimeSearch[] {
     return spansAround(this.#chains, this.#place).map((place) =>
       place.span === this.#place.span

@@ -7,7 +7,7 @@ import type { Context } from '../context.ts';
 import { checkCluster, checkLeader } from '../doctor/cluster-checks.ts';
 import { doctorLimits, type ExaminedMember, type Finding } from '../doctor/examination.ts';
 import { formatFindings } from '../doctor/format-findings.ts';
-import { findTwoHistories } from '../doctor/history-id-check.ts';
+import { findTwoTimelines } from '../doctor/history-id-check.ts';
 import { checkMember } from '../doctor/member-checks.ts';
 import { ServiceProbe } from '../doctor/service.ts';
 import { tellsOfSecret } from '../doctor/silence-advice.ts';
@@ -41,8 +41,8 @@ export function addDoctor(program: Command, cli: Invocation): void {
       if (failures > 0) throw new CliError(`${counted(failures, 'check')} failed`, { isReported: true });
     };
     // In these two cases the other checks would show only symptoms, and their advice could destroy the data that is to be kept.
-    const twoHistories = findTwoHistories([...members, ...others]);
-    if (twoHistories !== null) return report([twoHistories]);
+    const twoTimelines = findTwoTimelines([...members, ...others]);
+    if (twoTimelines !== null) return report([twoTimelines]);
     const stale = findStale(members);
     // Clearing the alarm needs a leader.
     if (stale.length > 0) return report([checkLeader(members), ...stale]);

@@ -154,7 +154,7 @@ export class CatchUpWatch {
     // A restore during a read takes its revision away.
     const isRestored = code === 'cluster-restored' || code === 'future-revision';
     if (isRestored || code === 'compacted') {
-      // Another history may have another value at the same revision.
+      // Another timeline may have another value at the same revision.
       if (isRestored) for (const name of this.#revisions.keys()) this.#revisions.set(name, outdated);
       this.#next = null;
       this.#hasWaited = true;

@@ -7,7 +7,7 @@ import { checkHistory } from './history-check.ts';
 import { checkIdentity } from './identity-check.ts';
 import { waitingAdvice } from './running-advice.ts';
 import { namesHungDisk } from './service.ts';
-import { adviceForOtherHistory, adviceForRunning } from './silence-advice.ts';
+import { adviceForOtherTimeline, adviceForRunning } from './silence-advice.ts';
 import type { Answer } from './survey.ts';
 
 /** Checks the cluster as a whole. `alarms` is null if no member returned them. `largest` explains NOSPACE. */
@@ -71,7 +71,7 @@ export function checkLeader(members: readonly ExaminedMember[]): Finding {
   const alone = members.filter(({ status }) => status?.leader === 0n);
   if (alone.length > 0) {
     const advice =
-      alone.map((member) => adviceForOtherHistory(member, members)).find((each) => each !== null) ??
+      alone.map((member) => adviceForOtherTimeline(member, members)).find((each) => each !== null) ??
       'Read their logs. Check the network between the peer ports, and the certificates of the members.';
     return check.found(
       'warning',

@@ -13,7 +13,7 @@ test('members with different history ids fail, also one that only the endpoints 
   assert.match(finding.advice ?? '', /troubleshooting\.md#two-histories/);
 });
 
-test('a member without a history id, or without an answer, is of no other history', () => {
+test('a member without a history id, or without an answer, is of no other timeline', () => {
   const [finding] = checkIdentity([examined(1), inHistory(2, 0xan), examined(3, down)], []);
   assert.equal(finding.severity, 'ok');
   assert.match(finding.text, /^cluster 0*7, history 0*a$/);

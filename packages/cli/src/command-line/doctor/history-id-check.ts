@@ -15,11 +15,11 @@ export function commonHistoryId(answers: readonly Answer[]): string | null {
  * The failure if members with one cluster id have different history ids, and else null. A member that tells none may only lag
  * behind, so it counts for neither side.
  */
-export function findTwoHistories(answers: readonly Answer[]): Finding | null {
+export function findTwoTimelines(answers: readonly Answer[]): Finding | null {
   const clusterIds = new Set(answers.flatMap(({ status }) => status?.clusterId ?? []));
-  const histories = partiesBy(answers, historyIdOf);
-  if (clusterIds.size > 1 || histories.size <= 1) return null;
-  const text = `members belong to different histories of one cluster id (${histories.text})`;
+  const timelines = partiesBy(answers, historyIdOf);
+  if (clusterIds.size > 1 || timelines.size <= 1) return null;
+  const text = `members belong to different histories of one cluster id (${timelines.text})`;
   return new Check('identity').found('failure', text, advice);
 }
 

@@ -1,7 +1,7 @@
 import type { LocatedMember } from '../connection/located-member.ts';
 import { formatId } from '../format/units.ts';
 import { Check, type Finding, partiesBy } from './examination.ts';
-import { commonHistoryId, findTwoHistories } from './history-id-check.ts';
+import { commonHistoryId, findTwoTimelines } from './history-id-check.ts';
 import { adviceForRunning } from './silence-advice.ts';
 import type { Answer } from './survey.ts';
 
@@ -17,7 +17,7 @@ export function checkIdentity(
   const answers = [...members, ...others];
   const silent = others.filter(({ status }) => status === null);
   return [
-    findTwoHistories(answers) ?? checkOneCluster(answers),
+    findTwoTimelines(answers) ?? checkOneCluster(answers),
     ...members.flatMap(checkAddress),
     ...silent.map((answer) =>
       new Check('endpoints').found(

@@ -2,7 +2,7 @@ import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
 import { levelOf, limits, notJoinedReason } from '@quorate/protocol/internal/findings';
 import { formatBytes } from '../format/units.ts';
 import { Check, doctorLimits, type ExaminedMember, type Finding, type Surroundings } from './examination.ts';
-import { adviceByPeers, adviceForOtherHistory, adviceForPeer, adviceForRunning } from './silence-advice.ts';
+import { adviceByPeers, adviceForOtherTimeline, adviceForPeer, adviceForRunning } from './silence-advice.ts';
 
 /** Checks one member. `nameOf` returns the name of any member. `committed` is an index that it should have applied. */
 export function checkMember(
@@ -52,7 +52,7 @@ function checkSilent(member: ExaminedMember, { members, hasSecret }: Surrounding
     : 'If it is lost for good, use "quorate member remove" and then "quorate member add".';
   const advice =
     adviceForRunning(member, hasSecret) ??
-    adviceForOtherHistory(member, members) ??
+    adviceForOtherTimeline(member, members) ??
     adviceByPeers(member, members) ??
     `Start the member and read its log. ${replace}`;
   return new Check('reachable', name).found('failure', text, advice);
@@ -146,7 +146,7 @@ function checkPeers(
       const text = `does not reach ${nameOf(memberId)}: ${problem}`;
       const peer = members.find((each) => each.member.id === memberId);
       const advice =
-        (peer && adviceForOtherHistory(peer, members)) ??
+        (peer && adviceForOtherTimeline(peer, members)) ??
         adviceForPeer(member, peer, {
           name: nameOf(memberId),
           problem: problem ?? '',

@@ -44,7 +44,7 @@ test('with a secret, nothing advises member add', () => {
   assert.doesNotMatch(JSON.stringify(checkCluster([examined(1)], [], '', [], true)), /member add/);
 });
 
-test('a member with another history is named as such, whether it runs or has stopped', () => {
+test('a member with another timeline is named as such, whether it runs or has stopped', () => {
   const text = 'n2 has the data of another history, and takes no part in this cluster';
   const concerns = [{ check: 'log', isFailure: false, text, advice: '' }];
   const peers = [{ memberId: 2n, problem: 'no answer', roundTripMs: 0, clockOffsetMs: 0, version: '' }];
@@ -58,6 +58,6 @@ test('a member with another history is named as such, whether it runs or has sto
       assert.match(advice, /^n2 has the data of another history.*#two-histories/);
   }
   assert.match(adviceFor('it has the data of another history: 3 keys', {}), /#two-histories/);
-  // It may have stopped before any member has met its history.
+  // It may have stopped before any member has met its timeline.
   assert.doesNotMatch(adviceFor('the peer is not connected: connect ECONNREFUSED', down), /firewall/);
 });

@@ -9,11 +9,11 @@ const clockAdvice =
 const trustAdvice =
   'Check that both sides have certificates from the same CA, and that their clocks are right. The log of the member that refuses says why.';
 
-const historyAdvice =
+const timelineAdvice =
   'has the data of another history, as after a start on an empty directory or on an old copy. The network is not the cause. Its log describes both sides. Delete no data directory before you have chosen one: see docs/operating/troubleshooting.md#two-histories.';
 
-/** What to do if the other members have met another history at this one. They remember that after it has stopped. */
-export function adviceForOtherHistory(
+/** What to do if the other members have met another timeline at this one. They remember that after it has stopped. */
+export function adviceForOtherTimeline(
   { member, name }: ExaminedMember,
   members: readonly ExaminedMember[],
 ): string | null {
@@ -23,7 +23,7 @@ export function adviceForOtherHistory(
       diagnosis?.concerns?.some(({ text }) => text.startsWith(`${name} ${said}`)) === true ||
       diagnosis?.peers.some(({ memberId, problem }) => memberId === member.id && problem?.includes(said)),
   );
-  return isKnown ? `${name} ${historyAdvice}` : null;
+  return isKnown ? `${name} ${timelineAdvice}` : null;
 }
 
 /** What to do about an address that gives no status, although something runs there. Null if nothing is known to run. */

@@ -1,5 +1,5 @@
 import type { Lineage } from '@quorate/protocol';
-import { areOfOtherHistories, claimOf, type HistoryClaim } from '@quorate/replica/internal';
+import { areOfOtherTimelines, claimOf, type HistoryClaim } from '@quorate/replica/internal';
 import { formatTable } from '../format/table.ts';
 import { formatId } from '../format/units.ts';
 
@@ -64,7 +64,7 @@ function conflictOf(highest: LogCopy, other: LogCopy): string | null {
   const areBranches =
     highest.lastIndex < commitIndex ||
     differ(highest.termAt(commitIndex), other.termAt(commitIndex)) ||
-    areOfOtherHistories(claim(highest), claim(other));
+    areOfOtherTimelines(claim(highest), claim(other));
   return areBranches ? `${both} have two branches of one history, as after a start on old copies` : null;
 }
 

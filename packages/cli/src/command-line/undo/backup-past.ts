@@ -24,7 +24,7 @@ export type Located = Extract<Source, { kind: 'moment' }>;
 
 /** So many keys of the whole store are compared with the backup, because the prefix may have none left. */
 const witnessesMax = 200;
-const otherHistory =
+const otherTimeline =
   'It is from another history, for example because the cluster was bootstrapped again. Choose another with --chain, or restore it as a cluster of its own with "quorate backup restore".';
 
 /** The backup of the cluster that is put back. */
@@ -32,7 +32,7 @@ export class ClusterBackup {
   readonly #reader: BackupReader;
   readonly #cluster: Cluster;
   readonly #prefix: Uint8Array;
-  /** The user has named a chain or another cluster, whose history need not be this cluster's. */
+  /** The user has named a chain or another cluster, whose timeline need not be this cluster's. */
   readonly #isChosen: boolean;
   readonly #restored: RestoredPast;
 
@@ -92,7 +92,7 @@ export class ClusterBackup {
     const reached = source.moment.span.end.revision;
     if (reached <= revision) return source;
     const message = `the backup has revision ${reached}, and the cluster is only at ${revision}`;
-    throw new CliError(message, { hint: otherHistory });
+    throw new CliError(message, { hint: otherTimeline });
   }
 
   /** Whether it is the chain that the cluster writes, so that its revisions are the cluster's. */
@@ -107,7 +107,7 @@ export class ClusterBackup {
     const check = ({ key, past, present }: Pair): void => {
       if (present === null || isLaterStateOf(past, present, revision)) return;
       const message = `the backup contradicts the cluster: ${printable(key)} was not the same at revision ${revision}`;
-      throw new CliError(message, { hint: otherHistory });
+      throw new CliError(message, { hint: otherTimeline });
     };
     for (const present of await this.#witnesses()) {
       const { key, value } = present;

@@ -82,7 +82,7 @@ export class Pasts implements PastSource, AsyncDisposable {
     await this.#scratch?.[Symbol.asyncDispose]();
   }
 
-  /** The members are not asked: their revisions and times are those of another history. */
+  /** The members are not asked: their revisions and times are those of another timeline. */
   async #inNamedHistory(): Promise<Past> {
     const { to, origin, options } = this.#request;
     if (options.snapshot !== undefined)

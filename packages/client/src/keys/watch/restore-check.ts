@@ -4,7 +4,7 @@ import { QuorateError } from '../../quorate-error.ts';
 import type { ClusterRevision, Watcher } from './watcher.ts';
 
 /**
- * Finds the watchers of a stream whose revisions belong to another history, because the cluster was restored from a
+ * Finds the watchers of a stream whose revisions belong to another timeline, because the cluster was restored from a
  * backup or bootstrapped anew. Such a watcher would wait for a revision that means something else now, and miss all before it.
  *
  * Another cluster id proves that, and so does another generation of `ClusterGuard`. Servers without history ids may only show
@@ -14,7 +14,7 @@ export class RestoreCheck {
   readonly #caller: Caller;
   readonly #endpoint: string;
   readonly #signal: AbortSignal;
-  /** The watchers of another history. They get no events. */
+  /** The watchers of another timeline. They get no events. */
   readonly #foreign = new Set<Watcher>();
   /** The watchers that wait for a read. */
   readonly #suspects = new Set<Watcher>();
@@ -30,8 +30,8 @@ export class RestoreCheck {
   /** A member of this cluster has created the watcher at this revision. */
   created(watcher: Watcher, now: ClusterRevision): void {
     const { seen } = watcher;
-    const isOtherHistory = seen.clusterId !== now.clusterId || seen.generation !== now.generation;
-    if (seen.clusterId !== 0n && now.clusterId !== 0n && isOtherHistory) {
+    const isOtherTimeline = seen.clusterId !== now.clusterId || seen.generation !== now.generation;
+    if (seen.clusterId !== 0n && now.clusterId !== 0n && isOtherTimeline) {
       if (watcher.next > now.revision) {
         this.#fail(watcher);
         return;

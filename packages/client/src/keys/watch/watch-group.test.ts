@@ -6,7 +6,7 @@ import { startClient } from '../../testing/start-client.ts';
 import { warningsOf } from '../../testing/warnings.ts';
 import { otherCluster } from '../../transport/transport-failure.ts';
 
-test('a watch that another history keeps refusing warns once, and goes on when its own is back', async (context) => {
+test('a watch that another timeline keeps refusing warns once, and goes on when its own is back', async (context) => {
   const { client, cluster } = await startClient(context);
   const taken = new Set<FakeWatch>();
   const nextStream = async (): Promise<FakeWatch> => {

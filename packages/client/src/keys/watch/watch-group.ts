@@ -43,7 +43,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   #startMonitor: (() => void) | null = null;
   /** The streams of this round whose tokens were refused. */
   #refusals = 0;
-  /** The rounds since a member served the group in which one of another cluster or history has refused it. */
+  /** The rounds since a member served the group in which one of another cluster or timeline has refused it. */
   #foreignRounds = 0;
 
   private constructor(caller: Caller, owner: WatcherOwner) {

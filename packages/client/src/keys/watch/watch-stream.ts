@@ -222,7 +222,7 @@ export class WatchStream {
   #receive(message: Uint8Array): void {
     this.received += 1;
     const response = this.#decode(message);
-    if (this.#isOfOtherHistory(response)) return;
+    if (this.#isOfOtherTimeline(response)) return;
     const revision = response.header?.revision ?? 0;
     this.#revision = Math.max(this.#revision, revision);
     if (response.events.length > 0) this.#pingsSinceEvent = 0;
@@ -257,9 +257,9 @@ export class WatchStream {
 
   /**
    * A stream outlives the check at its start: the client may have moved on since, and an upgraded cluster gets its history id
-   * later. The watchers of a stream that ends here continue in the client's history, or fail there.
+   * later. The watchers of a stream that ends here continue in the client's timeline, or fail there.
    */
-  #isOfOtherHistory({ header }: WatchResponse): boolean {
+  #isOfOtherTimeline({ header }: WatchResponse): boolean {
     const { sender, settings } = this.#caller;
     if (header?.historyId === undefined || header.historyId === settings.login.historyId) return false;
     this.#wrongCluster = sender.cluster.check(this.opened.route.endpoint, header, noHistory);

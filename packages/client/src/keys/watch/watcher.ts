@@ -52,7 +52,7 @@ export class Watcher {
   next: number;
   /** The revision at which the watch starts, or 0 likewise. */
   firstRevision: number;
-  /** The history to which `next` belongs. */
+  /** The timeline to which `next` belongs. */
   readonly seen: ClusterRevision;
   /** Since when it waits for a member. Null while one serves it. */
   unservedSinceMs: number | null = null;

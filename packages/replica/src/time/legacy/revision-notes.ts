@@ -1,5 +1,5 @@
 import { encodeCommand, thisMember } from '@quorate/kv';
-import { Timeline, versionOfKind } from '@quorate/kv/internal';
+import { TimeMarkList, versionOfKind } from '@quorate/kv/internal';
 import type { TimeMark } from '@quorate/protocol';
 import type { Input, MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../../driver/driver.ts';
@@ -23,7 +23,7 @@ export class RevisionNotes implements Feature {
   readonly #wallClock: ClusterClock;
   readonly #timestamps: Timestamps;
   readonly #stall: ApplyStall;
-  readonly #notes = new Timeline();
+  readonly #notes = new TimeMarkList();
   /** The newest revision that this member has seen to be the latest. It is not among the notes yet. */
   readonly #latest = { revision: 0, fromMs: 0, untilMs: 0 };
   #notedMs = Number.NEGATIVE_INFINITY;

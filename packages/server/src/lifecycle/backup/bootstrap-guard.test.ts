@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { historyRecordName, newChainName, objectName, recordName } from '@quorate/backup/internal';
+import { timelineRecordName, newChainName, objectName, recordName } from '@quorate/backup/internal';
 import { createSealer } from '@quorate/backup/internal/node';
 import { MemoryBucket } from '@quorate/backup/testing';
 import { MemoryEngine, Store } from '@quorate/kv';
@@ -223,7 +223,7 @@ test('a bucket that hangs lets the member start, and what it has is reported lat
   await site.until(() => restarted.concerns().length > 0);
   assert.match(restarted.concerns()[0].text, /began empty beside the backup of an earlier history/);
   // With the cluster's own id, the chain is no earlier one, whatever its timestamp.
-  site.bucket.objects.set(historyRecordName({ ...chain, historyId: 0xbn }), new Uint8Array(0));
+  site.bucket.objects.set(timelineRecordName({ ...chain, historyId: 0xbn }), new Uint8Array(0));
   await site.until(() => restarted.concerns().length === 0);
   restarted.stop();
 

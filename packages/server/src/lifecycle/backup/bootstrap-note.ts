@@ -1,7 +1,7 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { codeOf } from '@quorate/protocol/internal/realms';
 
-/** What an initial member must remember to recognize the backup of an earlier history. */
+/** What an initial member must remember to recognize the backup of an earlier timeline. */
 export type BootstrapNote = {
   readonly bootstrappedMs: number;
   /** Whether it watches the bucket besides its `backup-dir`. */

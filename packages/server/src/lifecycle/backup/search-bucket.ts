@@ -8,12 +8,12 @@ import {
   chainStartMs,
   clusterPrefix,
   bootstrapRecordPrefix,
-  historiesPrefix,
-  historyOf,
+  timelinesPrefix,
+  timelineOf,
   type ListOptions,
   objectName,
   parseBootstrapRecord,
-  parseHistoryRecord,
+  parseTimelineRecord,
   parseObjectName,
   parseRecordName,
   reachable,
@@ -136,8 +136,8 @@ class BucketScan {
     if (running === undefined) return chains;
     const earlier = chains.filter(({ chain }) => chainStartMs(chain) < running.bootstrappedMs);
     if (earlier.length === 0 || running.historyId === undefined) return earlier;
-    const records = await this.list(historiesPrefix(clusterId), parseHistoryRecord);
-    return earlier.filter((chain) => historyOf(records, chain) !== running.historyId);
+    const records = await this.list(timelinesPrefix(clusterId), parseTimelineRecord);
+    return earlier.filter((chain) => timelineOf(records, chain) !== running.historyId);
   }
 
   async #newestSnapshot(chain: ChainId): Promise<BackupObject | undefined> {

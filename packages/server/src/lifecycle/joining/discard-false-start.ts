@@ -19,7 +19,7 @@ const answerTimeoutMs = 2_000;
  * it. When it is then added again and told to join, this deletes that directory.
  *
  * Three conditions make that safe. The directory is unpublished. A committed configuration has another member at this URL
- * that has not run yet, and does not have the directory's member any more. And the directory belongs to that cluster and history, which
+ * that has not run yet, and does not have the directory's member any more. And the directory belongs to that cluster and timeline, which
  * has all that it acknowledged, or no leader has written to it: a crash can leave a member unpublished that has served.
  * In every other case, also if nobody answers, the directory stays. Rejects with a StorageError.
  */

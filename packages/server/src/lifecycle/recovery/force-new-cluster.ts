@@ -64,7 +64,7 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
       const clusterId = recoveredClusterId(lost, log.recovered.hardState.term);
       await moveSnapshot(snapshots, clusterId);
       // No peer can have other data of the new cluster, so the directory counts as published.
-      // Its first leader starts another history, in which no entry is lost.
+      // Its first leader starts another timeline, in which no entry is lost.
       const {
         unpublished: _,
         history: _history,

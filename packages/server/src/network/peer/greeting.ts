@@ -3,7 +3,7 @@ import { clusterVersionMax } from '@quorate/kv/internal';
 import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
 import * as wire from '@quorate/protocol/peer';
 import { formatMemberId, type LogIndex, type MemberId, toLogIndex } from '@quorate/raft';
-import { areOfOtherHistories, type HistoryClaim, type HistoryTalk } from '@quorate/replica/internal';
+import { areOfOtherTimelines, type HistoryClaim, type TimelineHandshake } from '@quorate/replica/internal';
 import { decodePayload } from './frame.ts';
 
 /** The version of the peer protocol. Both sides must have the same one. */
@@ -24,8 +24,8 @@ export type MemberIntroduction = {
   readonly isUnpublished: () => boolean;
   /** The cluster version that a peer must understand. 0 while it was never raised. */
   readonly requiredVersion: () => number;
-  /** Default: histories are not compared. */
-  readonly history?: Pick<HistoryTalk, 'claim' | 'summary'> | undefined;
+  /** Default: timelines are not compared. */
+  readonly history?: Pick<TimelineHandshake, 'claim' | 'summary'> | undefined;
 };
 
 /** The caller's id and its last configuration, from its Hello. */
@@ -34,7 +34,7 @@ export type Caller = { readonly id: bigint; readonly asOf: LogIndex };
 /** Why a caller was refused. */
 export type Refusal =
   | 'wrong-cluster'
-  /** The caller has the same cluster id, and the data of another history. */
+  /** The caller has the same cluster id, and the data of another timeline. */
   | 'other-history'
   | 'wrong-member'
   | 'unsupported-version'
@@ -103,8 +103,8 @@ export function checkHello(
   if ((hello.clusterVersionMax ?? 0) < own.requiredVersion()) {
     return { accepted: false, refusal: 'too-old', explanation: explainOldPeer(own.requiredVersion()) };
   }
-  // The members of another history may have other ids, so this comes before all that is said about ids.
-  if (hello.history && own.history && areOfOtherHistories(own.history.claim(), hello.history)) {
+  // The members of another timeline may have other ids, so this comes before all that is said about ids.
+  if (hello.history && own.history && areOfOtherTimelines(own.history.claim(), hello.history)) {
     return { accepted: false, refusal: 'other-history', explanation: 'it has the data of another history' };
   }
   if (hello.to !== own.self) {
@@ -157,7 +157,7 @@ export type HelloRefusal = {
     | { readonly kind: 'unconfirmed' }
     /** This member is not in the peer's last configuration, which is at this log index. */
     | { readonly kind: 'unknown-member'; readonly asOf: LogIndex }
-    /** The peer has the data of another history, which it describes. */
+    /** The peer has the data of another timeline, which it describes. */
     | { readonly kind: 'other-history'; readonly summary: string; readonly claim: HistoryClaim }
     /** The peer knows that this member has run before, with another data directory. */
     | { readonly kind: 'has-run-before' };
@@ -176,12 +176,12 @@ export function checkHelloReply(
     isOfCluster &&
     reply.history &&
     own.history &&
-    areOfOtherHistories(own.history.claim(), reply.history)
+    areOfOtherTimelines(own.history.claim(), reply.history)
   ) {
     const summary = reply.dataSummary?.replaceAll(/\p{Cc}/gu, ' ');
-    if (summary === undefined) return { message: explainOtherHistory, reason: { kind: 'unconfirmed' } };
+    if (summary === undefined) return { message: explainOtherTimeline, reason: { kind: 'unconfirmed' } };
     return {
-      message: `${explainOtherHistory}: ${summary}`,
+      message: `${explainOtherTimeline}: ${summary}`,
       reason: { kind: 'other-history', summary, claim: reply.history },
     };
   }
@@ -230,13 +230,13 @@ function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected:
     case wire.HelloReply_Status.FOREIGN_CERTIFICATE:
       return explainForeignCertificate;
     case wire.HelloReply_Status.OTHER_HISTORY:
-      return explainOtherHistory;
+      return explainOtherTimeline;
     case wire.HelloReply_Status.UNSPECIFIED:
       return 'it refused without a reason';
   }
 }
 
-const explainOtherHistory = 'it has the data of another history';
+const explainOtherTimeline = 'it has the data of another history';
 
 function explainOldPeer(requiredVersion: number): string {
   return `its release is too old for this cluster, which has version ${requiredVersion}; upgrade it`;

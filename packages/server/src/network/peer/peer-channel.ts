@@ -43,8 +43,8 @@ export type PeerChannelOptions = {
   readonly turnedAway: (asOf: LogIndex) => void;
   /** The peer knows that this member has run before, with another data directory. */
   readonly knownBefore: () => void;
-  /** The peer has the data of another history, which it describes. */
-  readonly hasOtherHistory: (summary: string, claim: HistoryClaim) => void;
+  /** The peer has the data of another timeline, which it describes. */
+  readonly hasOtherTimeline: (summary: string, claim: HistoryClaim) => void;
   /** The peer has answered a call. */
   readonly answered: (id: number, answer: PeerAnswer) => void;
   /** The connection has ended, so the unanswered calls will get no answer. */
@@ -268,7 +268,7 @@ export class PeerChannel {
         this.#options.turnedAway(reason.asOf);
         return;
       case 'other-history':
-        this.#options.hasOtherHistory(reason.summary, reason.claim);
+        this.#options.hasOtherTimeline(reason.summary, reason.claim);
         return;
       case 'has-run-before':
         this.#options.knownBefore();

@@ -1,6 +1,6 @@
 import { type LoggedConfiguration, type MemberId, noIndex } from '@quorate/raft';
 import type { Clock, Peer } from '@quorate/replica';
-import { areOfOtherHistories, type HistoryTalk } from '@quorate/replica/internal';
+import { areOfOtherTimelines, type TimelineHandshake } from '@quorate/replica/internal';
 import { type ClusterDescription, type GreetingQuestion, inquire } from './inquiry.ts';
 import { newGreeting } from './greeting.ts';
 import type { PeerLinks } from './peer-links.ts';
@@ -8,7 +8,7 @@ import type { PeerLinks } from './peer-links.ts';
 export type PeerInquiriesOptions = {
   readonly clusterId: bigint;
   readonly self: MemberId;
-  readonly history: Pick<HistoryTalk, 'claim'> | undefined;
+  readonly history: Pick<TimelineHandshake, 'claim'> | undefined;
   readonly links: PeerLinks;
   readonly clock: Clock;
   /** The time that a member has to answer, in milliseconds. */
@@ -55,14 +55,14 @@ export class PeerInquiries {
     this.#closing.abort();
   }
 
-  /** Null if no member of this cluster and history answers there. */
+  /** Null if no member of this cluster and timeline answers there. */
   async #ask(url: string, question: GreetingQuestion | null): Promise<ClusterDescription | null> {
     const { links, clock, timeoutMs, clusterId, history } = this.#options;
     const { signal } = this.#closing;
     try {
       const description = await inquire(url, { links, clock, timeoutMs, signal }, question);
       const isForeign =
-        history && description.history && areOfOtherHistories(history.claim(), description.history);
+        history && description.history && areOfOtherTimelines(history.claim(), description.history);
       return description.clusterId === clusterId && isForeign !== true ? description : null;
     } catch {
       return null;

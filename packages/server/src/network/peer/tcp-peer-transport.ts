@@ -21,7 +21,7 @@ import {
   type ResponseTo,
   type Timer,
 } from '@quorate/replica';
-import { type Description, type HistoryTalk, historyTalkOf } from '@quorate/replica/internal';
+import { type Description, type TimelineHandshake, timelineHandshakeOf } from '@quorate/replica/internal';
 import { RefusalLog, remoteOf } from '../listen/refusal-log.ts';
 import { BatchEncoder } from './batch-encoder.ts';
 import type { EndReason } from './framed-socket.ts';
@@ -90,7 +90,7 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #refusals: RefusalLog;
   readonly #calls: PeerCalls;
   readonly #inquiries: PeerInquiries;
-  readonly #history: HistoryTalk | undefined;
+  readonly #timeline: TimelineHandshake | undefined;
   /** Whether this member is asking for the latest configuration, or has asked a short time ago. */
   #isFindingMembers = false;
   #findingPause: Timer | null = null;
@@ -106,9 +106,16 @@ export class TcpPeerTransport implements PeerTransport {
     const { links, clock } = options;
     const { clusterId, self } = options.own;
     const timeoutMs = this.#limits.inquiryTimeoutMs;
-    this.#history = historyTalkOf(options.events) ?? undefined;
+    this.#timeline = timelineHandshakeOf(options.events) ?? undefined;
     this.#known = new KnownPeers(self, options.initialUrls ?? []);
-    this.#inquiries = new PeerInquiries({ clusterId, self, links, clock, timeoutMs, history: this.#history });
+    this.#inquiries = new PeerInquiries({
+      clusterId,
+      self,
+      links,
+      clock,
+      timeoutMs,
+      history: this.#timeline,
+    });
     this.#calls = new PeerCalls({
       clock: options.clock,
       send: (peer, id, request) => this.#channels.get(peer)?.call(id, request) ?? 'not-connected',
@@ -212,7 +219,7 @@ export class TcpPeerTransport implements PeerTransport {
           memberId: own.self,
           settled: this.#settled,
           ...this.#options.beginning,
-          history: this.#history?.claim(),
+          history: this.#timeline?.claim(),
           started: this.#options.startedMembers(),
           isOwnGreeting:
             question && (this.#channels.get(question.from)?.hasGreeted(question.greeting) ?? false),
@@ -282,7 +289,7 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   get #introduction(): MemberIntroduction {
-    return { ...this.#options.own, asOf: this.#asOf, history: this.#history };
+    return { ...this.#options.own, asOf: this.#asOf, history: this.#timeline };
   }
 
   /**
@@ -339,7 +346,7 @@ export class TcpPeerTransport implements PeerTransport {
       },
       turnedAway: (asOf) => this.#options.events.turnedAway(peer.id, asOf),
       knownBefore: () => this.#options.events.knownBefore(peer.id),
-      hasOtherHistory: (summary, claim) => this.#history?.met(peer.id, summary, claim),
+      hasOtherTimeline: (summary, claim) => this.#timeline?.met(peer.id, summary, claim),
       closedByPeer: () => this.#peerClosed(peer.id),
       lost: () => this.#reportUnreachable(peer.id),
       answered: (id, answer) => this.#calls.answered(peer.id, id, answer),

@@ -13,7 +13,7 @@ export type ElapsedTimeMark = Readonly<TimeMark> & { readonly elapsedMs: number 
  * A bounded list of marks in the order of their revisions, which is thinned with age. It takes timestamps as they come, wrong ones
  * too. All members must thin alike, so a change of the rule needs a cluster version.
  */
-export class Timeline {
+export class TimeMarkList {
   #marks: ElapsedTimeMark[];
 
   constructor(marks: ElapsedTimeMark[] = []) {

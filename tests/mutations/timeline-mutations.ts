@@ -9,8 +9,8 @@ function slips(seeds: number): Detector {
   return simulate(seeds, '--slips', ...short, ...programs);
 }
 
-/** Faults in what keeps two histories apart, and in what notices a disk that was set back. */
-export const historyMutations: readonly Mutation[] = [
+/** Faults in what keeps two timelines apart, and in what notices a disk that was set back. */
+export const timelineMutations: readonly Mutation[] = [
   {
     name: 'history-ids-not-compared',
     fault: 'members of two bootstraps or restores take each other for peers, and Raft splices their logs',
@@ -21,11 +21,11 @@ export const historyMutations: readonly Mutation[] = [
         replace: 'false',
       },
       {
-        file: `${identity}/history-guard.ts`,
+        file: `${identity}/timeline-guard.ts`,
         find: 'if (sender === undefined) return false;',
         replace: 'return false;',
       },
-      { file: `${identity}/history-guard.ts`, find: 'if (hasEntries && ', replace: 'if (false && ' },
+      { file: `${identity}/timeline-guard.ts`, find: 'if (hasEntries && ', replace: 'if (false && ' },
     ],
     detectors: [simulate(100)],
   },
@@ -43,10 +43,10 @@ export const historyMutations: readonly Mutation[] = [
   },
   {
     name: 'history-id-not-recorded',
-    fault: 'the identity file lacks the id, so a member without its log does not know its history',
+    fault: 'the identity file lacks the id, so a member without its log does not know its timeline',
     edits: [
       {
-        file: `${identity}/history-guard.ts`,
+        file: `${identity}/timeline-guard.ts`,
         find: 'if (claim.isCommitted && !this.#isRecorded) this.#record();',
         replace: '',
       },
@@ -55,12 +55,12 @@ export const historyMutations: readonly Mutation[] = [
   },
   {
     name: 'unusable-data-of-other-history-replaced',
-    fault: 'a damaged member sets its data aside, and joins a cluster of another history',
+    fault: 'a damaged member sets its data aside, and joins a cluster of another timeline',
     edits: [
       {
         file: 'packages/replica/src/membership/decide-start.ts',
-        find: 'findOtherHistory(running, former)',
-        replace: 'findOtherHistory(running, null)',
+        find: 'findOtherTimeline(running, former)',
+        replace: 'findOtherTimeline(running, null)',
       },
     ],
     detectors: [slips(300)],
@@ -130,7 +130,7 @@ export const historyMutations: readonly Mutation[] = [
     fault: 'old copies serve on beside a member that has the writes which they lack',
     edits: [
       {
-        file: `${identity}/history-guard.ts`,
+        file: `${identity}/timeline-guard.ts`,
         find: 'if (core.leader !== null) return this.#reportLostWrites();',
         replace: 'if (core.leader !== null) return;',
       },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { historyRecordName, parseHistoryRecord, parseObjectName } from '@quorate/backup/internal';
+import { timelineRecordName, parseTimelineRecord, parseObjectName } from '@quorate/backup/internal';
 import { BackedUpCluster } from '../testing/backed-up-cluster.ts';
 
 async function raise(cluster: BackedUpCluster): Promise<bigint | undefined> {
@@ -11,7 +11,7 @@ async function raise(cluster: BackedUpCluster): Promise<bigint | undefined> {
 }
 
 const recordsOf = ({ bucket }: BackedUpCluster) =>
-  [...bucket.objects.keys()].flatMap((name) => parseHistoryRecord(name) ?? []);
+  [...bucket.objects.keys()].flatMap((name) => parseTimelineRecord(name) ?? []);
 
 test('a chain goes on through the raise, and says its history id from then on', async () => {
   await using cluster = await BackedUpCluster.begin();
@@ -29,7 +29,7 @@ for (const isRestarted of [false, true]) {
     await using cluster = await BackedUpCluster.begin({ members: 1, retentionMs: 100 });
     const [chain] = await cluster.chains();
     const { objects } = cluster.bucket;
-    objects.set(historyRecordName({ ...chain, historyId: 1n }), Uint8Array.of(0));
+    objects.set(timelineRecordName({ ...chain, historyId: 1n }), Uint8Array.of(0));
     const namesOfChain = () => [...objects.keys()].filter((name) => name.includes(chain.chain));
     const before = namesOfChain();
     if (isRestarted) {

@@ -14,18 +14,18 @@ import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import { PeerCallError } from '../peers/peer-call.ts';
 import { ReplicaError } from '../replica-error.ts';
-import { explainHistories } from './explain-histories.ts';
+import { explainTimelines } from './explain-timelines.ts';
 import {
-  areOfOtherHistories,
+  areOfOtherTimelines,
   hasLostWrites,
   type HistoryClaim,
   lacksEntry,
   type StampedMessage,
   wouldSplice,
 } from './history-claim.ts';
-import type { OwnHistory } from './own-history.ts';
+import type { OwnTimeline } from './own-timeline.ts';
 
-/** For so many election timeouts, a member that has met another history waits for its first leader. */
+/** For so many election timeouts, a member that has met another timeline waits for its first leader. */
 const leaderlessTimeouts = 5;
 
 /** The members of another branch learn what this one has when they connect, which they try every second. */
@@ -34,23 +34,23 @@ const branchWaitMinMs = 3_000;
 /** The part of `StaleAlarm` that the guard needs. */
 type Alarm = { report(report: StaleReport): void };
 
-/** A peer of another history. The summary of its data is null while this member asks for that. */
+/** A peer of another timeline. The summary of its data is null while this member asks for that. */
 type Foreigner = { readonly claim: HistoryClaim; readonly summary: string | null };
 
 /**
- * Keeps the messages of other histories from the core, and stops a member that is left without peers of its own history.
- * DESIGN.md, "Histories", has the rules.
+ * Keeps the messages of other timelines from the core, and stops a member that is left without peers of its own timeline.
+ * DESIGN.md, "Timelines", has the rules.
  */
-export class HistoryGuard implements Feature {
+export class TimelineGuard implements Feature {
   readonly #driver: Driver;
-  readonly #own: OwnHistory;
+  readonly #own: OwnTimeline;
   readonly #alarm: Alarm;
   readonly #foreign = new Map<MemberId, Foreigner>();
   #foreignSinceMs: MonotonicMs = 0;
   #hasHadLeader = false;
   #isRecorded: boolean;
 
-  constructor(driver: Driver, own: OwnHistory, alarm: Alarm) {
+  constructor(driver: Driver, own: OwnTimeline, alarm: Alarm) {
     this.#alarm = alarm;
     this.#driver = driver;
     this.#own = own;
@@ -58,7 +58,7 @@ export class HistoryGuard implements Feature {
     this.#isRecorded = directory === undefined || directory.identity.history !== undefined;
   }
 
-  /** See `HistoryTalk.met`. */
+  /** See `TimelineHandshake.met`. */
   met(peer: MemberId, summary: string, claim: HistoryClaim): void {
     if (this.#driver.isStopped) return;
     const isNews = (this.#foreign.get(peer)?.summary ?? null) === null;
@@ -90,7 +90,7 @@ export class HistoryGuard implements Feature {
     if (isFalseLeader) this.#hasHadLeader = false;
     if (
       isFalseLeader ||
-      areOfOtherHistories(own, sender) ||
+      areOfOtherTimelines(own, sender) ||
       (!own.isCommitted && wouldSplice(message, sender, own, termAt))
     ) {
       this.#suspect(from, sender);
@@ -100,7 +100,7 @@ export class HistoryGuard implements Feature {
       if (!lacksCommit) this.#forget(from);
       return false;
     }
-    // The sender lacks a committed entry, so in this history it cannot be elected, or was deposed (Raft, section 5.4.1).
+    // The sender lacks a committed entry, so in this timeline it cannot be elected, or was deposed (Raft, section 5.4.1).
     if (!own.isCommitted || !couldLead(message, core)) return false;
     if (message.type === 'heartbeat-request' && core.commit >= own.index) this.#suspect(from, sender);
     return true;
@@ -122,7 +122,7 @@ export class HistoryGuard implements Feature {
     if (claim.isCommitted && !this.#isRecorded) this.#record();
   }
 
-  /** Followers send each other no messages, but a greeting compares the histories too. */
+  /** Followers send each other no messages, but a greeting compares the timelines too. */
   connected(peer: MemberId): void {
     this.#forget(peer);
   }
@@ -147,7 +147,7 @@ export class HistoryGuard implements Feature {
     if (explanation !== null) this.#driver.fail(new ReplicaError('other-history', explanation));
   }
 
-  /** Whether the other histories have this member's history id. */
+  /** Whether the other timelines have this member's history id. */
   get #isBranch(): boolean {
     return [...this.#foreign.values()].every(({ claim }) => claim.id === this.#own.claim.id);
   }
@@ -181,7 +181,7 @@ export class HistoryGuard implements Feature {
     });
   }
 
-  /** Notes a peer whose message shows another history. It refuses any call, and describes its data in the refusal. */
+  /** Notes a peer whose message shows another timeline. It refuses any call, and describes its data in the refusal. */
   #suspect(peer: MemberId, claim: HistoryClaim): void {
     const known = this.#foreign.get(peer);
     this.#note(peer, { claim, summary: known?.summary ?? null });
@@ -216,7 +216,7 @@ export class HistoryGuard implements Feature {
     );
     if (own === null || others.length < this.#foreign.size) return null;
     const holder = this.#driver.options.data?.directory.path ?? 'this member';
-    return explainHistories({ holder, summary: own }, others, this.#isBranch);
+    return explainTimelines({ holder, summary: own }, others, this.#isBranch);
   }
 }
 

@@ -1,4 +1,4 @@
-// Two histories with one cluster id, directories from an earlier time, and the ways back after a disaster.
+// Two timelines with one cluster id, directories from an earlier time, and the ways back after a disaster.
 import assert from 'node:assert/strict';
 import { cp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ async function identityOf(member: MemberProcess) {
   return JSON.parse(await readFile(join(dataOf(member), 'identity.json'), 'utf8'));
 }
 
-/** A new client each time, because a client stays with its history. */
+/** A new client each time, because a client stays with its timeline. */
 async function put(cluster: TestCluster, ...keys: string[]): Promise<void> {
   await using client = cluster.connect();
   for (const key of keys) await client.put(key, 'x');

@@ -1,12 +1,12 @@
 import { advice, type Wording } from '@quorate/protocol/internal';
 
-/** One side of a conflict: who has the data, and `OwnHistory.summary` of it. */
-export type HistorySide = { readonly holder: string; readonly summary: string };
+/** One side of a conflict: who has the data, and `OwnTimeline.summary` of it. */
+export type TimelineSide = { readonly holder: string; readonly summary: string };
 
-/** Shows both sides of a conflict of histories, and says how to keep either. `isBranch`: they have the same history id. */
-export function explainHistories(
-  own: HistorySide,
-  others: readonly HistorySide[],
+/** Shows both sides of a conflict of timelines, and says how to keep either. `isBranch`: they have the same history id. */
+export function explainTimelines(
+  own: TimelineSide,
+  others: readonly TimelineSide[],
   isBranch: boolean,
 ): Wording {
   const cause = isBranch

@@ -12,14 +12,14 @@ type Parts = Pick<ReplicaOptions, 'clusterId' | 'data' | 'store' | 'log' | 'rand
 
 const readMaxBytes = 4 * 1024 * 1024;
 
-/** The start of this cluster's history, as far as the store has applied the log. */
-export function appliedHistory({ versions }: Pick<Store, 'versions'>, clusterId: bigint): Start | null {
+/** The start of this cluster's timeline, as far as the store has applied the log. */
+export function appliedTimeline({ versions }: Pick<Store, 'versions'>, clusterId: bigint): Start | null {
   const start = versions.historyStart;
   return start?.clusterId === clusterId ? { id: start.id, index: start.index } : null;
 }
 
-/** Follows the id of this member's history through its identity file, its state machine and its log. */
-export class OwnHistory {
+/** Follows the id of this member's timeline through its identity file, its state machine and its log. */
+export class OwnTimeline {
   readonly lineage: OwnLineage;
   readonly #parts: Parts;
   /** Null while the state machine is being restored. */
@@ -34,7 +34,7 @@ export class OwnHistory {
   constructor(parts: Parts) {
     this.#parts = parts;
     this.lineage = new OwnLineage(parts);
-    this.#start = parts.data?.directory.identity.history ?? appliedHistory(parts.store, parts.clusterId);
+    this.#start = parts.data?.directory.identity.history ?? appliedTimeline(parts.store, parts.clusterId);
     this.#isCommitted = this.#start !== null;
     this.#claim = claimOf(this.#start);
   }
@@ -72,10 +72,10 @@ export class OwnHistory {
     return this.#claim;
   }
 
-  /** Call it before the first step of the core. Throws `other-history` if the parts of the data directory are of two histories. */
+  /** Call it before the first step of the core. Throws `other-history` if the parts of the data directory are of two timelines. */
   restored(core: RaftCore): void {
     const { store, clusterId, data } = this.#parts;
-    const applied = appliedHistory(store, clusterId);
+    const applied = appliedTimeline(store, clusterId);
     const { id, isCommitted } = this.#claim;
     if (applied !== null && isCommitted && applied.id !== id) {
       throw new ReplicaError(
@@ -143,7 +143,7 @@ export class OwnHistory {
 
   /** The state machine has the entries up to `index`, maybe from a snapshot that has replaced the log. */
   #installed(core: RaftCore, index: number): void {
-    const applied = appliedHistory(this.#parts.store, this.#parts.clusterId);
+    const applied = appliedTimeline(this.#parts.store, this.#parts.clusterId);
     const startIndex = this.#start?.index ?? 0;
     this.#isCommitted = applied !== null;
     const isReplaced = startIndex <= index || startIndex > core.state.log.lastIndex;

@@ -5,7 +5,7 @@ const maxMs = 4 * 3_600_000;
 export type Gap = { readonly startMs: number; readonly lengthMs: number };
 
 /** Counts answered requests by the millisecond. All threads of the process write to the same memory. */
-export class Timeline {
+export class AnswerCounts {
   readonly startMs: number;
   /** The memory, to share the timeline with another thread. */
   readonly buffer: SharedArrayBuffer;

@@ -4,7 +4,7 @@ import type { Report } from '../cluster/run-observer.ts';
 export type Holding = {
   readonly who: string;
   readonly clusterId: bigint;
-  /** The id that the member shows for its history, if it shows one. */
+  /** The id that the member shows for its timeline, if it shows one. */
   readonly historyId: bigint | undefined;
   /** Its keys, in the order in which they were written. */
   readonly keys: readonly string[];
@@ -13,17 +13,17 @@ export type Holding = {
 export type Position = { readonly index: number; readonly term: number };
 
 /**
- * No two members have different data under one history. Each write puts a new key, and none is deleted, so a state is a
- * sequence of writes. The checker names a history after its first write, and so needs no id from the product: two sequences
+ * No two members have different data under one timeline. Each write puts a new key, and none is deleted, so a state is a
+ * sequence of writes. The checker names a timeline after its first write, and so needs no id from the product: two sequences
  * that share any write must be equal as far as both reach. The ids that members show must agree with those names.
  */
-export class OneHistory {
+export class OneTimeline {
   readonly #report: Report;
-  /** The longest known sequence of each history, without the restored keys. */
+  /** The longest known sequence of each timeline, without the restored keys. */
   readonly #sequences = new Map<string, string[]>();
-  readonly #historyOfKey = new Map<string, string>();
-  readonly #historyOfId = new Map<bigint, string>();
-  readonly #idOfHistory = new Map<string, bigint>();
+  readonly #timelineOfKey = new Map<string, string>();
+  readonly #timelineOfId = new Map<bigint, string>();
+  readonly #idOfTimeline = new Map<string, bigint>();
   readonly #restored = new Map<bigint, readonly string[]>();
   readonly #acknowledged = new Set<string>();
   readonly #positions = new Map<string, Position>();
@@ -32,14 +32,14 @@ export class OneHistory {
     this.#report = report;
   }
 
-  /** The acknowledged writes of all histories. */
+  /** The acknowledged writes of all timelines. */
   get acknowledged(): ReadonlySet<string> {
     return this.#acknowledged;
   }
 
   /** Null if no member has applied the write. */
-  historyOf(key: string): string | null {
-    return this.#historyOfKey.get(key) ?? null;
+  timelineOf(key: string): string | null {
+    return this.#timelineOfKey.get(key) ?? null;
   }
 
   acknowledge(key: string): void {
@@ -58,7 +58,7 @@ export class OneHistory {
     return this.#acknowledged.has(key) && committed.index === index && committed.term === term;
   }
 
-  /** Every history with this cluster id begins with the keys of a snapshot. */
+  /** Every timeline with this cluster id begins with the keys of a snapshot. */
   restore(clusterId: bigint, keys: readonly string[]): void {
     this.#restored.set(clusterId, keys);
   }
@@ -69,38 +69,40 @@ export class OneHistory {
     const missing = restored.find((key, at) => keys[at] !== key);
     if (missing !== undefined) this.#fail(`${who} lacks the restored key ${missing}`);
     const own = keys.slice(restored.length);
-    const [history] = own;
-    if (history === undefined) return own;
-    const known = this.#sequences.get(history) ?? [];
-    this.#sequences.set(history, known);
+    const [timeline] = own;
+    if (timeline === undefined) return own;
+    const known = this.#sequences.get(timeline) ?? [];
+    this.#sequences.set(timeline, known);
     for (const [at, key] of own.entries()) {
-      const other: string = this.historyOf(key) ?? history;
-      if (other !== history) this.#fail(`${who} has ${key}, which follows ${other}, after ${history}`);
+      const other: string = this.timelineOf(key) ?? timeline;
+      if (other !== timeline) this.#fail(`${who} has ${key}, which follows ${other}, after ${timeline}`);
       else if ((known[at] ??= key) !== key)
-        this.#fail(`${who} has ${key} where another member has ${known[at]}, and both begin with ${history}`);
-      this.#historyOfKey.set(key, other);
+        this.#fail(
+          `${who} has ${key} where another member has ${known[at]}, and both begin with ${timeline}`,
+        );
+      this.#timelineOfKey.set(key, other);
     }
-    if (historyId !== undefined) this.#compareId(who, historyId, history);
+    if (historyId !== undefined) this.#compareId(who, historyId, timeline);
     return own;
   }
 
   /** Checks a linearizable read that began when so many writes were acknowledged. */
   observeRead(holding: Holding, acknowledgedCount: number): void {
-    const [history = this.#historyOfId.get(holding.historyId ?? 0n)] = this.observe(holding);
+    const [timeline = this.#timelineOfId.get(holding.historyId ?? 0n)] = this.observe(holding);
     const missing = [...this.#acknowledged]
       .slice(0, acknowledgedCount)
-      .find((key) => this.historyOf(key) === history && !holding.keys.includes(key));
+      .find((key) => this.timelineOf(key) === timeline && !holding.keys.includes(key));
     if (missing !== undefined)
       this.#fail(`${holding.who} serves its history without the acknowledged ${missing}`);
   }
 
-  #compareId(who: string, id: bigint, history: string): void {
-    const [otherId, other] = [this.#idOfHistory.get(history) ?? id, this.#historyOfId.get(id) ?? history];
-    if (other !== history)
-      this.#fail(`${who} begins with ${history}, and shows the id of what begins with ${other}`);
-    if (otherId !== id) this.#fail(`${who} shows another id than the others that begin with ${history}`);
-    this.#idOfHistory.set(history, id);
-    this.#historyOfId.set(id, history);
+  #compareId(who: string, id: bigint, timeline: string): void {
+    const [otherId, other] = [this.#idOfTimeline.get(timeline) ?? id, this.#timelineOfId.get(id) ?? timeline];
+    if (other !== timeline)
+      this.#fail(`${who} begins with ${timeline}, and shows the id of what begins with ${other}`);
+    if (otherId !== id) this.#fail(`${who} shows another id than the others that begin with ${timeline}`);
+    this.#idOfTimeline.set(timeline, id);
+    this.#timelineOfId.set(id, timeline);
   }
 
   #fail(explanation: string): void {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Timeline } from './timeline.ts';
+import { AnswerCounts } from './answer-counts.ts';
 
-function timelineOf(...answersMs: readonly number[]): Timeline {
-  const timeline = new Timeline(1000);
+function timelineOf(...answersMs: readonly number[]): AnswerCounts {
+  const timeline = new AnswerCounts(1000);
   for (const answerMs of answersMs) timeline.record(answerMs);
   return timeline;
 }
@@ -27,6 +27,6 @@ test('finds the longest gap, also at the beginning and at the end', () => {
 
 test('another thread with the same memory adds to the same counts', () => {
   const timeline = timelineOf(1001);
-  new Timeline(timeline.startMs, timeline.buffer).record(1001);
+  new AnswerCounts(timeline.startMs, timeline.buffer).record(1001);
   assert.equal(timeline.total(1000, 1010), 2);
 });

@@ -13,7 +13,7 @@ import type { History } from './history.ts';
  *
  * Operations are identified by their position in the history.
  */
-export type Timeline = {
+export type PreparedHistory = {
   readonly returns: readonly number[];
   readonly open: readonly (readonly number[])[];
   readonly unknown: readonly number[];
@@ -29,7 +29,7 @@ export type Timeline = {
 };
 
 /** Throws an AssertionError if a record breaks the rules of `OperationRecord`. */
-export function arrange(history: History<unknown, unknown>): Timeline {
+export function arrange(history: History<unknown, unknown>): PreparedHistory {
   const answered: number[] = [];
   const unknown: number[] = [];
   for (const [position, record] of history.entries()) {

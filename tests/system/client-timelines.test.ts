@@ -9,7 +9,7 @@ import { eventually } from './harness/eventually.ts';
 import { requestTimeoutMs } from './harness/test-cluster.ts';
 
 /** Two members with equal cluster and member ids behind one address, and a client of that address. */
-async function twoHistories(context: TestContext, restoredFrom: readonly bigint[] | null = null) {
+async function twoTimelines(context: TestContext, restoredFrom: readonly bigint[] | null = null) {
   const [first, second] = [await TestFrontend.open(), await TestFrontend.open()];
   Object.assign(first.member, { historyId: 0xan, restoredFrom });
   Object.assign(second.member, { historyId: 0xbn, restoredFrom });
@@ -50,7 +50,7 @@ for (const [kind, historyId, code] of [
   ['a member without a history id', undefined, 'unavailable'],
 ] as const) {
   test(`${kind} takes no call, and the client goes on when its history is back`, async (context) => {
-    const { first, second, client, turnTo } = await twoHistories(context);
+    const { first, second, client, turnTo } = await twoTimelines(context);
     second.member.historyId = historyId;
     const { revision } = await client.put('a', '1');
     const lease = await client.grantLease({ ttlSeconds: 3_600 });
@@ -71,7 +71,7 @@ for (const [kind, historyId, code] of [
 }
 
 test('a client follows a second restore, ends what it had in the first, and never returns', async (context) => {
-  const { first, second, client, turnTo } = await twoHistories(context, [0xc0n]);
+  const { first, second, client, turnTo } = await twoTimelines(context, [0xc0n]);
   // Revisions alone would not show the change.
   await using other = new QuorateClient({ endpoints: second.url, timeoutMs: requestTimeoutMs });
   for (const value of ['x', 'y', 'z']) await other.put('a', value);
@@ -101,7 +101,7 @@ const firstAnswers: Readonly<Record<string, (client: QuorateClient) => Promise<u
 
 for (const [kind, call] of Object.entries(firstAnswers)) {
   test(`a client learns the history id of an upgraded cluster from ${kind}`, async (context) => {
-    const { first, second, client, turnTo } = await twoHistories(context);
+    const { first, second, client, turnTo } = await twoTimelines(context);
     first.member.historyId = undefined;
     await client.put('a', '1');
     first.member.historyId = 0xan;
@@ -112,7 +112,7 @@ for (const [kind, call] of Object.entries(firstAnswers)) {
 }
 
 test('a watch outlasts the upgrade of its cluster, and learns the history id from an event', async (context) => {
-  const { first, second, client, turnTo } = await twoHistories(context);
+  const { first, second, client, turnTo } = await twoTimelines(context);
   first.member.historyId = undefined;
   await using other = new QuorateClient({ endpoints: first.url, timeoutMs: requestTimeoutMs });
   const events = client.watch('a', { startRevision: 1 })[Symbol.asyncIterator]();

@@ -4,7 +4,7 @@ import { PutRequest } from '@quorate/protocol';
 import { MemoryFileSystem } from '@quorate/storage/testing';
 import { ReplicaCluster, type ReplicaClusterOptions } from '../testing/replica-cluster.ts';
 import { claimOf } from './history-claim.ts';
-import { historyTalkOf } from './history-talk.ts';
+import { timelineHandshakeOf } from './timeline-handshake.ts';
 
 const callOf = ({ clock }: ReplicaCluster) => ({ deadlineMs: clock.monotonicMs() + 5_000 });
 
@@ -42,7 +42,7 @@ for (const [name, options] of Object.entries({
   'with an id': {},
   'of an earlier release': { versionPolicy: () => ({ max: 4 }) },
 })) {
-  test(`a member on the data of a history ${name} stops, and keeps that data`, async () => {
+  test(`a member on the data of a timeline ${name} stops, and keeps that data`, async () => {
     await using real = await bootstrap(100, 5, options);
     await real.close();
     await using twin = await bootstrap(200, 20, { compaction: { entries: 5, tailEntries: 1 } });
@@ -59,7 +59,7 @@ for (const [name, options] of Object.entries({
   });
 }
 
-test('one member of each history elects no leader, and one that has had a leader waits for its peers', async () => {
+test('one member of each timeline elects no leader, and one that has had a leader waits for its peers', async () => {
   await using real = await bootstrap(100, 5);
   await real.close();
   await using twin = await bootstrap(200, 2);
@@ -71,7 +71,7 @@ test('one member of each history elects no leader, and one that has had a leader
   assert.equal((await twin.awaitLeader()).store.sizes.existingKeys, 2);
 });
 
-test('a member that has lost its state takes no snapshot of another history, even without an id of its own', async () => {
+test('a member that has lost its state takes no snapshot of another timeline, even without an id of its own', async () => {
   const compaction = { entries: 5, tailEntries: 1 };
   await using real = await bootstrap(100, 10, { compaction, versionPolicy: () => ({ max: 4 }) });
   await real.close();
@@ -124,13 +124,13 @@ test('a peer that connects again with the right data no longer counts against a 
   const events = cluster.eventsOf(own);
   const failures: Error[] = [];
   void cluster.member(1).failed.then((failure) => failures.push(failure));
-  historyTalkOf(events).met(one, 'other data', claimOf({ id: 1n, index: 3 }));
+  timelineHandshakeOf(events).met(one, 'other data', claimOf({ id: 1n, index: 3 }));
   events.connected(one);
   await cluster.clock.settle();
-  historyTalkOf(events).met(other, 'other data', claimOf({ id: 1n, index: 3 }));
+  timelineHandshakeOf(events).met(other, 'other data', claimOf({ id: 1n, index: 3 }));
   await cluster.clock.advance(1_000);
   assert.deepEqual(failures, []);
-  historyTalkOf(events).met(one, 'other data', claimOf({ id: 1n, index: 3 }));
+  timelineHandshakeOf(events).met(one, 'other data', claimOf({ id: 1n, index: 3 }));
   await cluster.clock.until(() => failures.length > 0);
   assert.equal(failures[0].code, 'other-history');
 });

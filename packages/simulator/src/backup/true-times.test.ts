@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeCommand } from '@quorate/kv';
 import { wallOriginMs } from '../host/simulated-clock.ts';
-import { Timeline } from './timeline.ts';
+import { TrueTimes } from './true-times.ts';
 
 const userChange = encodeCommand({
   requestId: undefined,
@@ -18,22 +18,22 @@ function unwitnessed(data: Uint8Array | null, uploader: 'leader' | 'follower', f
   const store = { revision: 1, appliedIndex: 0, appliedTerm: 1 };
   const replica = { status: () => ({ role: 'leader', term: 1 }) };
   const members = [{ life: lives.leader, skew: { leapMs: 0, wallOffsetMs: 0 }, replica, store }];
-  const timeline = new Timeline({ clockRates: [1], faults }, { cluster: { members }, kernel });
+  const trueTimes = new TrueTimes({ clockRates: [1], faults }, { cluster: { members }, kernel });
   for (const [at, command] of [null, userChange, data, userChange, null].entries()) {
     const [index, previous, revision] = [at + 1, store.revision, at === 4 ? 3 : 2];
     kernel.nowUs = index * 1_000_000;
     Object.assign(store, { revision, appliedIndex: index });
-    timeline.observe();
-    const { nowMs } = timeline;
+    trueTimes.observe();
+    const { nowMs } = trueTimes;
     const timestamps =
       index === 3 ? { wallMs: nowMs + 100, earliestMs: 0 } : { wallMs: nowMs, earliestMs: nowMs };
-    timeline.uploadedSegment(
+    trueTimes.uploadedSegment(
       { life: lives[index === 3 ? uploader : 'leader'], atUs: kernel.nowUs },
       { entries: [{ index, term: 1, data: command }], marks: [{ index, revision, ...timestamps }] },
       previous,
     );
   }
-  return [1900, 2100, 3050, 3100, 4500].filter((atMs) => !timeline.isWitnessed(wallOriginMs + atMs));
+  return [1900, 2100, 3050, 3100, 4500].filter((atMs) => !trueTimes.isWitnessed(wallOriginMs + atMs));
 }
 
 test('a change of users without a witness leaves only the times from the change before it to its mark open', () => {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KeptCopies } from './kept-copies.ts';
-import { type Holding, OneHistory } from './one-history.ts';
+import { type Holding, OneTimeline } from './one-timeline.ts';
 
-function checkers(): { histories: OneHistory; copies: KeptCopies; found: string[] } {
+function checkers(): { timelines: OneTimeline; copies: KeptCopies; found: string[] } {
   const found: string[] = [];
   const report = ({ explanation }: { explanation: string }): void => void found.push(explanation);
-  const histories = new OneHistory(report);
-  return { histories, copies: new KeptCopies(report, 'v', histories), found };
+  const timelines = new OneTimeline(report);
+  return { timelines, copies: new KeptCopies(report, 'v', timelines), found };
 }
 
 /** Each letter is a key. */
@@ -15,10 +15,10 @@ function holding(keys: string, historyId?: bigint, clusterId = 1n): Holding {
   return { who: 'n1', clusterId, historyId, keys: keys.split('') };
 }
 
-test('members may lag, and histories may differ from their first write on', () => {
-  const { histories, found } = checkers();
+test('members may lag, and timelines may differ from their first write on', () => {
+  const { timelines, found } = checkers();
   for (const each of [holding('abc', 1n), holding('a', 1n), holding('xy', 2n), holding('', 1n)])
-    histories.observe(each);
+    timelines.observe(each);
   assert.deepEqual(found, []);
 });
 
@@ -30,33 +30,33 @@ test('a fork, a splice, and ids that disagree with the data are found', () => {
     [holding('a', 2n), /shows another id/],
   ] as const;
   for (const [wrong, expected] of cases) {
-    const { histories, found } = checkers();
-    histories.observe(holding('ab', 1n));
-    histories.observe(wrong);
+    const { timelines, found } = checkers();
+    timelines.observe(holding('ab', 1n));
+    timelines.observe(wrong);
     assert.match(found.join(), expected);
   }
 });
 
 test('two restores share the restored keys and nothing else, and no member may lack those', () => {
-  const { histories, found } = checkers();
-  histories.observe(holding('abc'));
-  histories.restore(2n, ['a', 'b']);
-  histories.observe(holding('abx', 1n, 2n));
-  histories.observe(holding('aby', 2n, 2n));
+  const { timelines, found } = checkers();
+  timelines.observe(holding('abc'));
+  timelines.restore(2n, ['a', 'b']);
+  timelines.observe(holding('abx', 1n, 2n));
+  timelines.observe(holding('aby', 2n, 2n));
   assert.deepEqual(found, []);
-  histories.observe(holding('x', 1n, 2n));
+  timelines.observe(holding('x', 1n, 2n));
   assert.deepEqual(found, ['n1 lacks the restored key a']);
 });
 
-test('a read needs the writes of its own history that were acknowledged before it began', () => {
-  const { histories, found } = checkers();
-  histories.observe(holding('ab', 1n));
-  for (const key of ['a', 'b']) histories.acknowledge(key);
-  histories.observeRead(holding('a', 1n), 1);
-  histories.observeRead(holding('', 2n), 2);
+test('a read needs the writes of its own timeline that were acknowledged before it began', () => {
+  const { timelines, found } = checkers();
+  timelines.observe(holding('ab', 1n));
+  for (const key of ['a', 'b']) timelines.acknowledge(key);
+  timelines.observeRead(holding('a', 1n), 1);
+  timelines.observeRead(holding('', 2n), 2);
   assert.deepEqual(found, []);
-  histories.observeRead(holding('a', 1n), 2);
-  histories.observeRead(holding('', 1n), 2);
+  timelines.observeRead(holding('a', 1n), 2);
+  timelines.observeRead(holding('', 1n), 2);
   assert.match(found.join(), /without the acknowledged b.*without the acknowledged a/);
 });
 
@@ -68,19 +68,19 @@ test('a volume may lose a write only if that is not acknowledged', () => {
   ];
   for (const lose of losses) {
     for (const isAcknowledged of [false, true]) {
-      const { histories, copies, found } = checkers();
+      const { timelines, copies, found } = checkers();
       copies.append(5, new Map([['a', { index: 5, term: 2 }]]));
-      if (isAcknowledged) histories.acknowledge('a');
+      if (isAcknowledged) timelines.acknowledge('a');
       lose(copies);
       assert.equal(found.length, isAcknowledged ? 1 : 0);
     }
   }
 });
 
-test('a volume that is given up for its own history starts empty, and must get its writes again', () => {
-  const { histories, copies, found } = checkers();
+test('a volume that is given up for its own timeline starts empty, and must get its writes again', () => {
+  const { timelines, copies, found } = checkers();
   copies.append(5, new Map([['a', { index: 5, term: 2 }]]));
-  histories.acknowledge('a');
+  timelines.acknowledge('a');
   copies.replace(new Set(['a']));
   copies.append(1, new Map());
   copies.observe(4, []);
@@ -94,10 +94,10 @@ test('the entry of a deposed leader is no copy of the write that was proposed ag
     [3, []],
     [2, ['the volume v overwrites a in its log']],
   ] as const) {
-    const { histories, copies, found } = checkers();
+    const { timelines, copies, found } = checkers();
     copies.append(5, new Map([['a', { index: 5, term: 2 }]]));
-    histories.commit('a', { index: 5, term });
-    histories.acknowledge('a');
+    timelines.commit('a', { index: 5, term });
+    timelines.acknowledge('a');
     copies.append(4, new Map());
     assert.deepEqual(found, expected);
   }

@@ -1,19 +1,19 @@
 import {
   checkedRecordName,
-  historiesPrefix,
-  type HistoryRecord,
-  historyRecordName,
-  parseHistoryRecord,
+  timelinesPrefix,
+  type TimelineRecord,
+  timelineRecordName,
+  parseTimelineRecord,
 } from '@quorate/backup/internal';
 import { versionOfKind } from '@quorate/kv/internal';
 import type { Driver } from '../driver/driver.ts';
-import { appliedHistory } from '../identity/own-history.ts';
+import { appliedTimeline } from '../identity/own-timeline.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import { defaultVersionPolicy } from '../options/version-policy.ts';
 import { type Attempt, withProgress } from './job.ts';
 
-/** Keeps the records that say which history each chain of this cluster id holds (FORMAT.md of the backup, "Histories"). */
-export class ChainHistories {
+/** Keeps the records that say which timeline each chain of this cluster id holds (FORMAT.md of the backup, "Timelines"). */
+export class ChainTimelines {
   readonly #driver: Driver;
   readonly #options: BackupOptions;
   /** As of the last listing, with this member's changes since. */
@@ -25,7 +25,7 @@ export class ChainHistories {
   }
 
   async refresh(attempt: Attempt): Promise<void> {
-    const prefix = historiesPrefix(this.#driver.options.clusterId);
+    const prefix = timelinesPrefix(this.#driver.options.clusterId);
     const names = new Set<string>();
     for await (const { name } of withProgress(
       this.#options.bucket.list(prefix, {}, attempt.signal),
@@ -64,28 +64,30 @@ export class ChainHistories {
   /** Removes the records of a chain whose objects are gone. */
   async remove(chain: string, attempt: Attempt): Promise<void> {
     const checked = checkedRecordName({ clusterId: this.#driver.options.clusterId, chain });
-    for (const name of [checked, ...this.#recordsOf(chain).map(historyRecordName)]) {
+    for (const name of [checked, ...this.#recordsOf(chain).map(timelineRecordName)]) {
       attempt.progressed();
       if (this.#names.has(name)) await this.#options.bucket.remove(name, attempt.signal);
       this.#names.delete(name);
     }
   }
 
-  #recordsOf(chain: string): HistoryRecord[] {
-    return [...this.#names].flatMap((name) => (name.includes(chain) ? (parseHistoryRecord(name) ?? []) : []));
+  #recordsOf(chain: string): TimelineRecord[] {
+    return [...this.#names].flatMap((name) =>
+      name.includes(chain) ? (parseTimelineRecord(name) ?? []) : [],
+    );
   }
 
   #missing(chain: string): string[] {
     const historyId = this.#ownId;
     if (historyId === undefined) return [];
     const { clusterId, versionPolicy = defaultVersionPolicy } = this.#driver.options;
-    const names = [historyRecordName({ clusterId, chain, historyId })];
+    const names = [timelineRecordName({ clusterId, chain, historyId })];
     if (versionPolicy.max >= versionOfKind.reportStale) names.push(checkedRecordName({ clusterId, chain }));
     return names.filter((name) => !this.#names.has(name));
   }
 
   get #ownId(): bigint | undefined {
     const { store, options } = this.#driver;
-    return appliedHistory(store, options.clusterId)?.id;
+    return appliedTimeline(store, options.clusterId)?.id;
   }
 }

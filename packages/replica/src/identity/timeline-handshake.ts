@@ -1,37 +1,37 @@
 import type { MemberId } from '@quorate/raft';
 import type { PeerEvents, PeerTransport } from '../peers/peer-transport.ts';
 import { ReplicaError } from '../replica-error.ts';
-import { areOfOtherHistories, type HistoryClaim, type StampedRequest } from './history-claim.ts';
-import type { OwnHistory } from './own-history.ts';
+import { areOfOtherTimelines, type HistoryClaim, type StampedRequest } from './history-claim.ts';
+import type { OwnTimeline } from './own-timeline.ts';
 
-/** What a transport needs to compare histories when it connects, before it believes anything that a peer says. */
-export type HistoryTalk = {
+/** What a transport needs to compare timelines when it connects, before it believes anything that a peer says. */
+export type TimelineHandshake = {
   claim(): HistoryClaim;
-  /** See `OwnHistory.summary`. */
+  /** See `OwnTimeline.summary`. */
   summary(): string | null;
-  /** The process at a peer's address has refused this member for its history, and has described its own data. */
+  /** The process at a peer's address has refused this member for its timeline, and has described its own data. */
   met(peer: MemberId, summary: string, claim: HistoryClaim): void;
 };
 
-type TalkingEvents = PeerEvents & { readonly history?: HistoryTalk };
+type TalkingEvents = PeerEvents & { readonly history?: TimelineHandshake };
 
 /** Null for events that no replica has made. */
-export function historyTalkOf(events: TalkingEvents): HistoryTalk | null {
+export function timelineHandshakeOf(events: TalkingEvents): TimelineHandshake | null {
   return events.history ?? null;
 }
 
-/** Connects a transport whose calls carry this member's claim, and which refuses the calls of other histories. */
-export function connectWithHistory(
+/** Connects a transport whose calls carry this member's claim, and which refuses the calls of other timelines. */
+export function connectWithTimeline(
   connect: (events: PeerEvents) => PeerTransport,
   events: PeerEvents,
-  own: OwnHistory,
-  met: HistoryTalk['met'],
+  own: OwnTimeline,
+  met: TimelineHandshake['met'],
 ): PeerTransport {
   const talking: TalkingEvents = {
     ...events,
     history: { claim: () => own.presentClaim(), summary: () => own.summary(), met },
     asked: async (from, { history, ...request }: StampedRequest) => {
-      if (history !== undefined && areOfOtherHistories(own.claim, history)) {
+      if (history !== undefined && areOfOtherTimelines(own.claim, history)) {
         throw new ReplicaError('other-history', own.summary() ?? 'data that it has not read yet');
       }
       return events.asked(from, request);

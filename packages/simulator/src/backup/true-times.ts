@@ -41,7 +41,7 @@ type UserChange = Origin & {
 };
 
 /** The true times of the revisions. They judge a restore by time from before the timestamps, while the clocks are right. */
-export class Timeline {
+export class TrueTimes {
   readonly areClocksRight: boolean;
   readonly #parts: RunParts;
   /** By revision. */
