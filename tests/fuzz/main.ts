@@ -9,11 +9,11 @@ const root = join(import.meta.dirname, '../..');
 /** Each file tries to break what reads the bytes of strangers. */
 const pattern = 'packages/*/src/**/hostile-*.property.test.ts';
 /** How many inputs each test of a file gets before the next file has its turn. A whole database takes long. */
-const inputsPerTurn = (file: string): number => (file.includes('hostile-etcd-file') ? 2_000 : 50_000);
+const inputsPerRound = (file: string): number => (file.includes('hostile-etcd-file') ? 2_000 : 50_000);
 
 /** Runs the tests of a file with new random inputs. Returns how many tests passed; null if one has failed. */
 async function attack(file: string): Promise<number | null> {
-  const env = { ...process.env, QUORATE_PROPERTY_RUNS: String(inputsPerTurn(file)) };
+  const env = { ...process.env, QUORATE_PROPERTY_RUNS: String(inputsPerRound(file)) };
   const args = ['--conditions=quorate-source', '--test', '--test-reporter=spec', file];
   const child = spawn(process.execPath, args, { cwd: root, env, stdio: ['ignore', 'pipe', 'inherit'] });
   const [[code], output]: [unknown[], string] = await Promise.all([once(child, 'close'), text(child.stdout)]);
@@ -46,7 +46,7 @@ for (let turn = 0; turn < files.length || performance.now() < endMs; turn += 1) 
     process.exitCode = 1;
     break;
   }
-  inputs.set(file, (inputs.get(file) ?? 0) + passed * inputsPerTurn(file));
+  inputs.set(file, (inputs.get(file) ?? 0) + passed * inputsPerRound(file));
 }
 for (const [file, count] of inputs) {
   console.log(`${count.toLocaleString('en').padStart(12)}  ${basename(file, '.property.test.ts')}`);

@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe, tracingChannel } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { beforeEach, test } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -294,7 +294,7 @@ test('connections, leases, watches and jobs do not keep alive the span in which 
   const collect = runInNewContext('gc') as () => void;
   for (let round = 0; round < 20 && span.deref() !== undefined; round += 1) {
     await client.get('a');
-    await nextTurn();
+    await nextIteration();
     collect();
   }
   const isAlive = span.deref() !== undefined;

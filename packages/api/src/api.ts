@@ -1,6 +1,6 @@
 import type { Clock } from '@quorate/replica';
 import type { BatchParts } from './batch/batch-parts.ts';
-import { AnswerTurns } from './calls/answer-turns.ts';
+import { AnswerBudget } from './calls/answer-budget.ts';
 import { FairPool } from './calls/fair-pool.ts';
 import { shareWarning } from './calls/share-warning.ts';
 import type { ClusterParts } from './cluster/cluster-methods.ts';
@@ -65,7 +65,7 @@ export class Api {
       ...options,
       pipeline,
       memory: this.memory,
-      answers: new AnswerTurns(options.clock),
+      answers: new AnswerBudget(options.clock),
       bookmarks: new BookmarkTimer(options.clock),
       messageMaxBytes: this.messageMaxBytes,
       stopping: this.stopping,

@@ -1,12 +1,12 @@
 import type { JoinedMessages, MethodDescription } from '@quorate/protocol';
-import type { AnswerTurns } from './calls/answer-turns.ts';
+import type { AnswerBudget } from './calls/answer-budget.ts';
 import type { CallContext, IncomingCall } from './calls/call-context.ts';
 import type { StreamContext } from './calls/stream-context.ts';
 import type { Member } from './member.ts';
 import type { Rules } from './rules.ts';
 
 /** What most handlers need. A method that needs more names it in its type, and `Api` must have it. */
-export type MemberParts = { readonly member: Member; readonly answers: AnswerTurns };
+export type MemberParts = { readonly member: Member; readonly answers: AnswerBudget };
 
 /** Answers a request. The error table translates what it throws. */
 type UnaryHandler<Parts, Request, Response> = (

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
-import { setImmediate as nextLoopTurn } from 'node:timers/promises';
+import { setImmediate as nextLoopIteration } from 'node:timers/promises';
 
 /** The time and the timers of the client. Tests use another clock. */
 export type Clock = {
@@ -17,7 +17,7 @@ export type Clock = {
   shareTurn?(): Promise<void> | null;
 };
 
-/** Calls `callback` after this turn of the event loop, or of the simulator, whose clock has `defer`. */
+/** Calls `callback` after this iteration of the event loop, or of the simulator, whose clock has `defer`. */
 export function defer(clock: Clock & { defer?(callback: () => void): void }, callback: () => void): void {
   if (clock.defer === undefined) setImmediate(callback);
   else clock.defer(callback);
@@ -36,9 +36,9 @@ export function setRetryTimer(
 export type Random = () => number;
 
 /** All clients of a process count together, because they share its event loop. */
-const stepsPerTurn = 512;
+const stepsPerIteration = 512;
 let steps = 0;
-let nextTurn: Promise<void> | null = null;
+let nextIteration: Promise<void> | null = null;
 
 /** Its timers are imported, because the fake timers of a user's test replace the globals. */
 export const systemClock: Clock = {
@@ -51,12 +51,12 @@ export const systemClock: Clock = {
   },
   shareTurn: () => {
     steps += 1;
-    if (steps >= stepsPerTurn) {
-      nextTurn ??= nextLoopTurn().then(() => {
+    if (steps >= stepsPerIteration) {
+      nextIteration ??= nextLoopIteration().then(() => {
         steps = 0;
-        nextTurn = null;
+        nextIteration = null;
       });
     }
-    return nextTurn;
+    return nextIteration;
   },
 };

@@ -100,7 +100,7 @@ export class RaftCore {
 
   /**
    * Returns why a message from another member makes no sense, or null if `step` may handle it. Call both in the same
-   * turn. A message that is refused here could break an assertion.
+   * iteration. A message that is refused here could break an assertion.
    */
   findFault(message: Message): string | null {
     return findFault(this.#step.state, message);
@@ -170,7 +170,7 @@ export class RaftCore {
     return this.#step.state.snapshot?.index ?? noIndex;
   }
 
-  /** Whether this member should install the snapshot. Give `snapshot-installing` only in the same turn. */
+  /** Whether this member should install the snapshot. Give `snapshot-installing` only in the same iteration. */
   needsSnapshot(snapshot: SnapshotDescription): boolean {
     return needsSnapshot(this.#step.state, snapshot);
   }

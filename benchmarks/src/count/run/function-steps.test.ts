@@ -10,7 +10,7 @@ test('a call is a step, and a branch is none', () => {
   assert.equal(stepsOf([range(0, 100, 10), range(10, 20, 3), range(20, 30, 0)]), 10);
 });
 
-test('the further turns of a loop count once, whatever branches it has', () => {
+test('the further iterations of a loop count once, whatever branches it has', () => {
   assert.equal(stepsOf([range(0, 100, 10), range(10, 90, 50), range(20, 30, 40)]), 50);
 });
 
@@ -18,7 +18,7 @@ test('loops inside and after each other all count', () => {
   assert.equal(stepsOf([range(0, 100, 1), range(10, 50, 5), range(20, 50, 25), range(50, 70, 4)]), 28);
 });
 
-test('a generator that was called before the counting has the turns of its loop', () => {
+test('a generator that was called before the counting has the iterations of its loop', () => {
   assert.equal(stepsOf([range(0, 100, 0), range(10, 90, 7)]), 7);
 });
 

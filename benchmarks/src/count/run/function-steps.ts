@@ -5,7 +5,7 @@ import { type Steps, toTenths } from '../counts.ts';
 const namedMin = { steps: 0.5, share: 0.0003 };
 
 /**
- * The steps of a function: its calls, and the further turns of its loops. V8 gives the range of the function, and then those
+ * The steps of a function: its calls, and the further iterations of its loops. V8 gives the range of the function, and then those
  * of its blocks, each before the blocks inside it. Only a loop makes a block run more often than the block around it.
  */
 export function stepsOf(ranges: readonly Profiler.CoverageRange[]): number {

@@ -6,8 +6,8 @@ import type { Agenda } from './agenda.ts';
 /** The function of Node.js, before it is replaced. */
 const { setImmediate: realImmediate } = timers;
 
-/** `node:http2` passes a write on in real turns of the event loop. These are enough for it to react to a task. */
-const turnsPerTask = 3;
+/** `node:http2` passes a write on in real iterations of the event loop. These are enough for it to react to a task. */
+const iterationsPerTask = 3;
 
 /** By the agenda's clock, nothing that works takes so long. */
 const waitMaxMs = 60_000;
@@ -59,7 +59,8 @@ export class EventLoop {
 
 async function settle(): Promise<void> {
   for (;;) {
-    for (let turn = 0; turn < turnsPerTask; turn += 1) await new Promise((resolve) => realImmediate(resolve));
+    for (let turn = 0; turn < iterationsPerTask; turn += 1)
+      await new Promise((resolve) => realImmediate(resolve));
     const resources = process.getActiveResourcesInfo();
     assert(!resources.includes('Timeout'), 'a real timer is running: replace its function in time.ts');
     if (!resources.some((name) => /^(?:FSReq|CloseReq|FileHandleCloseReq|GetAddrInfoReq)/.test(name))) return;

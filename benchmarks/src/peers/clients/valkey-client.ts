@@ -54,7 +54,7 @@ async function execDurably(pipeline: Pipeline): Promise<void> {
   if (primaries < 1 || replicas < 1) throw new Error('WAITAOF timed out before a majority had flushed');
 }
 
-/** Collects the puts of one turn of the event loop into batches. A wait blocks its connection, so they take turns on several. */
+/** Collects the puts of one iteration of the event loop into batches. A wait blocks its connection, so they take turns on several. */
 class PutBatcher {
   readonly #writers: readonly Connection[];
   readonly #batchMax: number;
@@ -85,7 +85,7 @@ class PutBatcher {
 }
 
 export async function connectValkey(port: number, inFlight: number): Promise<StoreClient> {
-  // Automatic pipelining waits for the end of the event loop's turn, which a lone request does not need.
+  // Automatic pipelining waits for the end of the event loop's iteration, which a lone request does not need.
   const main = await open(port, inFlight > 1);
   const writers = await Promise.all(Array.from({ length: Math.min(inFlight, writersMax) }, () => open(port)));
   const batcher = new PutBatcher(writers, inFlight);

@@ -2,7 +2,7 @@ import type { Key, KeyRange, Rights, SlicedRead } from '@quorate/kv';
 import type { Call } from '@quorate/replica';
 import type { Member } from '../member.ts';
 
-/** How many leases and keys are looked at in one turn. */
+/** How many leases and keys are looked at in one iteration. */
 const stepKeys = 1_000;
 /** No key is empty, so the first one is a zero byte. */
 const allKeys: KeyRange = { start: '\0', end: null };

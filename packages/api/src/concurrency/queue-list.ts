@@ -7,7 +7,7 @@ import type { Member } from '../member.ts';
 /** The most tickets that a queue is listed with. */
 const ticketsMax = 20;
 const valueMaxBytes = 200;
-/** How many leases and keys are looked at in one turn. */
+/** How many leases and keys are looked at in one iteration. */
 const stepKeys = 1_000;
 
 /** The keys of everybody who wants a name. */

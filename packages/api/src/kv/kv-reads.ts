@@ -18,7 +18,7 @@ export async function readRange(
 ): Promise<RangeResponse> {
   if (request.key.length === 0) throw new StoreError('key-not-provided');
   const response = await catchUpBeforeRefusal(member, call, () =>
-    // A single key is read at once, unless this turn has made large answers. A range takes turns with other reads.
+    // A single key is read at once, unless this iteration has made large answers. A range takes turns with other reads.
     request.rangeEnd.length === 0
       ? answers.run(() => member.store.range(request, call.author), valueBytes, call.deadlineMs)
       : readInTurns(member, request, call),

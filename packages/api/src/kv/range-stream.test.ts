@@ -12,7 +12,7 @@ import {
 } from '@quorate/protocol';
 import { ManualClock } from '@quorate/replica/testing';
 import { SoloMember } from '../testing/solo-member.ts';
-import { AnswerTurns } from '../calls/answer-turns.ts';
+import { AnswerBudget } from '../calls/answer-budget.ts';
 import { answerRangeStream } from './range-stream.ts';
 import { StreamContext } from '../calls/stream-context.ts';
 
@@ -55,7 +55,7 @@ class Listed {
     };
     const context = new StreamContext(incoming, this.clock, { timeoutMaxMs: 7_000, answerReserveMs: 150 });
     return answerRangeStream(
-      { member: this.member, answers: new AnswerTurns(this.member.clock) },
+      { member: this.member, answers: new AnswerBudget(this.member.clock) },
       { ...all, ...request },
       context,
     );

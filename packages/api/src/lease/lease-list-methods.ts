@@ -11,7 +11,7 @@ import { currentHeader, type Member } from '../member.ts';
 
 /** The most keys that a lease is listed with. */
 const keysMax = 10;
-/** How many keys are looked at in one turn. */
+/** How many keys are looked at in one iteration. */
 const stepKeys = 1_000;
 /** The most leases whose times the leader is asked for at once. */
 const askedMax = 10_000;

@@ -4,7 +4,7 @@ import type { Replica } from '@quorate/replica';
 import { SnapshotEncoder, type SnapshotHeader } from '@quorate/storage';
 import { Pace } from '../calls/pace.ts';
 
-/** How long to read before other work gets a turn, in milliseconds. That is a few chunks. */
+/** How long to read before other work can run, in milliseconds. That is a few chunks. */
 const burstMs = 2;
 
 /** The part of the replica that a backup uses. */

@@ -9,7 +9,7 @@ import { SoloMember } from '../testing/solo-member.ts';
 import { ApiError } from '../errors/api-error.ts';
 import type { BackupEncoding } from './backup-stream.ts';
 import { snapshotMethods, snapshotPool } from './snapshot-methods.ts';
-import { AnswerTurns } from '../calls/answer-turns.ts';
+import { AnswerBudget } from '../calls/answer-budget.ts';
 import { StreamContext } from '../calls/stream-context.ts';
 
 class TestSnapshots {
@@ -17,7 +17,7 @@ class TestSnapshots {
   readonly member = new SoloMember(this.clock);
   readonly #parts = {
     member: this.member,
-    answers: new AnswerTurns(this.clock),
+    answers: new AnswerBudget(this.clock),
     snapshots: snapshotPool(),
   };
 

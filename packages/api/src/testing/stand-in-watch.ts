@@ -2,7 +2,7 @@ import { type WatchRequest, type WatchResponse, watchService } from '@quorate/pr
 import type { Clock } from '@quorate/replica';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { bidiStream } from '../method.ts';
-import { AnswerTurns } from '../calls/answer-turns.ts';
+import { AnswerBudget } from '../calls/answer-budget.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
 import { readsData } from '../rules.ts';
 import { soloApiOptions } from './solo-api.ts';
@@ -32,6 +32,6 @@ export function standInWatch(handle: StandInHandler, clock: Clock) {
   return {
     member,
     pools: pipeline.pools,
-    method: pipeline.bind(declaration, { member, answers: new AnswerTurns(member.clock) }),
+    method: pipeline.bind(declaration, { member, answers: new AnswerBudget(member.clock) }),
   };
 }

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { write } from 'node:fs';
 import type { Socket } from 'node:net';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { fatalSignals } from './child/fatal-signals.ts';
 import { systemProcessTable } from './child/process-table.ts';
@@ -95,8 +95,8 @@ async function run(words: readonly string[], options: ChildOptions, context: Con
   child.stdout?.pipe(context.stdout, { end: false });
   child.stderr?.pipe(context.stderr, { end: false });
   await supervise(child, mark, options, context);
-  // A service may keep the pipes open. What the command itself has written is in them, and is read in the next turn.
-  await nextTurn();
+  // A service may keep the pipes open. What the command itself has written is in them, and is read in the next iteration.
+  await nextIteration();
   for (const pipe of [child.stdout, child.stderr]) (pipe as Socket | null)?.unref();
   if (child.exitCode !== 0) throw new CliError('', { exitCode: child.exitCode ?? 1, isReported: true });
 }
@@ -142,7 +142,7 @@ async function supervise(
   if (!isStopped()) await followDescendants(tree, waiting.signal);
   for (const stop of stops) stop.removeEventListener('abort', wake);
   // Ctrl-C reaches both processes, and the end of the child may be noticed first.
-  if (!isStopped()) await nextTurn();
+  if (!isStopped()) await nextIteration();
   process.off('SIGINT', noteInterrupt);
   if (!isStopped()) return;
   const stopping = { graceMs, mayBeCleaningUp: signal.aborted, interruptedRoot, time: systemTime, tell };

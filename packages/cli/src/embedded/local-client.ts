@@ -37,7 +37,7 @@ export class LocalConnection implements Connection, OperationConnection {
   /** Identifies this client to the member, whose limits count requests by connection. */
   readonly #caller = {};
   readonly #closing = new CallSignal();
-  /** The writes that are made in one turn share an entry of the log. */
+  /** The writes that are made in one iteration share an entry of the log. */
   readonly #writes = new Operations(this);
   #writesUnderWay = 0;
 
@@ -74,7 +74,7 @@ export class LocalConnection implements Connection, OperationConnection {
 
   async #ask(attempt: UnaryAttempt): Promise<UnaryResult> {
     const { path, operation } = attempt;
-    // A read needs no entry, and the member confirms all reads of a turn together, so it is quicker alone.
+    // A read needs no entry, and the member confirms all reads of an iteration together, so it is quicker alone.
     if (operation === null || path === kvService.methods.range.path) return this.askAlone(attempt);
     this.#writesUnderWay += 1;
     try {

@@ -77,7 +77,7 @@ export class FastWriter {
     return wait === null ? this.#add(call) : wait.then(() => this.#add(call));
   }
 
-  /** Adds a write that has its slot to the batch of this turn. An ordinary call knows how to open a session. */
+  /** Adds a write that has its slot to the batch of this iteration. An ordinary call knows how to open a session. */
   #add(call: PreparedCall): Promise<void> {
     const caller = this.#caller;
     caller.heldWrites?.sendIndividually();

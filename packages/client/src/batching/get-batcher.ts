@@ -32,14 +32,14 @@ const keyMaxBytes = 1024;
 const overheadMaxBytes = 3;
 
 /**
- * Sends the linearizable gets of one turn of the event loop together, except the first, which does not wait. That is their common
+ * Sends the linearizable gets of one iteration of the event loop together, except the first, which does not wait. That is their common
  * first attempt. Each get that it leaves unanswered continues as an ordinary call, so it is retried, and fails, like one.
  */
 export class GetBatcher {
   readonly #caller: Caller;
   #batch: GetBatch | null = null;
-  /** Whether this turn has had its first get, and whether the later ones can travel in a batch. */
-  #turn: 'new' | 'batches' | 'single' = 'new';
+  /** Whether this iteration has had its first get, and whether the later ones can travel in a batch. */
+  #iteration: 'new' | 'batches' | 'single' = 'new';
   /** When to try a batch again after a server has not known it, by the clock. */
   #retryAtMs = -Infinity;
   /** The size of the largest recent entry. */
@@ -66,8 +66,8 @@ export class GetBatcher {
   }
 
   #add(key: Uint8Array, get: BatchedGet): void {
-    if (this.#turn !== 'batches') {
-      if (this.#turn === 'new') this.#beginTurn();
+    if (this.#iteration !== 'batches') {
+      if (this.#iteration === 'new') this.#beginIteration();
       return this.#begin(key, get);
     }
     if (this.#batch?.takes(get) === false) this.#send();
@@ -78,10 +78,10 @@ export class GetBatcher {
   }
 
   /** Unless the stream has deferred its message already, the batch joins the first get there, and they share a read index. */
-  #beginTurn(): void {
-    this.#turn = this.#takesBatch(this.#caller.sender.pick('leader')) ? 'batches' : 'single';
+  #beginIteration(): void {
+    this.#iteration = this.#takesBatch(this.#caller.sender.pick('leader')) ? 'batches' : 'single';
     defer(this.#caller.settings.clock, () => {
-      this.#turn = 'new';
+      this.#iteration = 'new';
       this.#send();
     });
   }

@@ -20,7 +20,7 @@ const putMaxBytes = 64 * 1024;
 const overheadMaxBytes = 12;
 
 /**
- * Sends the puts of one turn of the event loop that set a value and do nothing else together, in as few batches as they
+ * Sends the puts of one iteration of the event loop that set a value and do nothing else together, in as few batches as they
  * fit into. That is their common first attempt. Each put that does not succeed with it continues as an ordinary call, so it is
  * retried, and fails, like one.
  */
@@ -30,7 +30,7 @@ export class PutBatcher implements HeldWrites {
   readonly #woken: WaitingPut[] = [];
   #batch: PutBatch | null = null;
   #isSendScheduled = false;
-  /** At the end of the last turn with puts. Within a turn, the number lacks the callers that have yet to make their next put. */
+  /** At the end of the last iteration with puts. Within an iteration, the number lacks the callers that have yet to make their next put. */
   #callsInFlight = 0;
 
   constructor(caller: Caller) {

@@ -28,7 +28,7 @@ import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { type Span, writtenKeysOf } from '../sessions/written-keys.ts';
 import type { CallEnd } from '../waiting/backlog.ts';
 
-/** Writes that wait for the end of the turn, to travel together. */
+/** Writes that wait for the end of the iteration, to travel together. */
 export type HeldWrites = { sendIndividually(): void };
 
 /** The calls of a batch have no path of their own. */

@@ -17,7 +17,7 @@ type Placement = { readonly lease: Lease; readonly holder: bigint; readonly revi
 
 /** How many lost leases are remembered. The key of an older one counts as another process's until it expires. */
 const lostLeasesMax = 8;
-/** How often a turn tries to write the key before it pauses. */
+/** How often a round tries to write the key before it pauses. */
 const attemptsMax = 3;
 
 /** The registrations of each client that have not ended, by their whole key, in the order of their calls. */
@@ -218,7 +218,7 @@ export class KeptRegistration implements Registration {
     try {
       for await (const { type, entry } of watch) if (type === 'delete' || entry.lease !== holder) return;
     } catch (error) {
-      // After a compaction or a restore, the next turn reads the key again.
+      // After a compaction or a restore, the next round reads the key again.
       if (!hasMissedChanges(error)) throw lease.lost.aborted ? lease.lost.reason : error;
     } finally {
       this.#isInPlace = false;

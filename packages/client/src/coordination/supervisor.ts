@@ -29,7 +29,7 @@ export type Supervised = {
   begin(): Promise<void>;
   /** Establishes the state, and lasts until it is lost or the supervisor's signal is aborted. */
   takeTurn(): Promise<void>;
-  /** Cleans up after the last turn. */
+  /** Cleans up after the last round. */
   end?(): Promise<void>;
 };
 
@@ -43,7 +43,7 @@ const refusals: ReadonlySet<QuorateErrorCode> = new Set([
   'permission-denied',
 ]);
 
-/** Repeats the turns of some work until it is stopped or the client is closed, and reports their errors. */
+/** Repeats the rounds of some work until it is stopped or the client is closed, and reports their errors. */
 export class Supervisor {
   readonly ttlSeconds: number;
   readonly #caller: Caller;
@@ -52,7 +52,7 @@ export class Supervisor {
   readonly #onError: (error: unknown) => unknown;
   readonly #stopping: LinkedSignal;
   #ended: Promise<void> = Promise.resolve();
-  /** The problem that was reported last, unless a turn has succeeded since. */
+  /** The problem that was reported last, unless a round has succeeded since. */
   #problem: string | null = null;
 
   /** `title` names the work in warnings, and `subject` in errors. Throws `invalid-argument`. `start` must follow. */
@@ -76,7 +76,7 @@ export class Supervisor {
     this.#stopping = new LinkedSignal(signal);
   }
 
-  /** Aborted by `stop`, by the program's signal, and after the last turn. */
+  /** Aborted by `stop`, by the program's signal, and after the last round. */
   get signal(): AbortSignal {
     return this.#stopping.signal;
   }
@@ -100,7 +100,7 @@ export class Supervisor {
     this.#ended = inBackground(name, () => this.#run(work));
   }
 
-  /** Resolves when the last turn and the cleanup have ended. Idempotent, and never rejects. */
+  /** Resolves when the last round and the cleanup have ended. Idempotent, and never rejects. */
   async stop(): Promise<void> {
     this.#abort();
     await this.#ended;
@@ -133,15 +133,15 @@ export class Supervisor {
 
   async #run(work: Supervised): Promise<void> {
     const { settings, sender } = this.#caller;
-    let shortTurns = 0;
+    let shortRounds = 0;
     while (!this.isOver) {
       const startMs = settings.clock.nowMs();
       await work.takeTurn().catch((error: unknown) => {
         if (!this.isOver) this.reportProblem(error);
       });
-      // The pause grows while turns end at once, for whatever reason, so that none makes a busy loop.
-      shortTurns = settings.clock.nowMs() - startMs < settings.backoff.maxMs ? shortTurns + 1 : 0;
-      if (!this.isOver && shortTurns > 0) await sender.pauses.before(shortTurns, this.signal);
+      // The pause grows while rounds end at once, for whatever reason, so that none makes a busy loop.
+      shortRounds = settings.clock.nowMs() - startMs < settings.backoff.maxMs ? shortRounds + 1 : 0;
+      if (!this.isOver && shortRounds > 0) await sender.pauses.before(shortRounds, this.signal);
     }
     await this.#end(work);
   }

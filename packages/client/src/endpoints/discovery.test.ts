@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import dns, { type LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
 import test from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { CertificateAuthority } from '@quorate/certificates';
 import { Member } from '@quorate/protocol/internal';
 import { QuorateError } from '../quorate-error.ts';
@@ -22,7 +22,7 @@ function start(options: QuorateClientOptions, listMembers: MemberLister['listMem
   const hostsAfter = async (ms: number): Promise<string> => {
     clock.advance(ms);
     discovery.refreshIfDue(clock.nowMs());
-    await nextTurn();
+    await nextIteration();
     return set.routes.map(({ endpoint }) => endpoint.ip ?? endpoint.host).join(' ');
   };
   return { set, hostsAfter };

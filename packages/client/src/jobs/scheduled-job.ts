@@ -120,7 +120,7 @@ export function toLocalOptions(name: string, options: JobOptions): LocalOptions 
  * A job that this process has scheduled, and runs when it is the first to claim a due time. It keeps the process alive
  * until it is closed.
  *
- * It repeats one turn: read the state of the job, and then either claim a run, settle a run whose process has died, or
+ * It repeats one round: read the state of the job, and then either claim a run, settle a run whose process has died, or
  * wait until there may be something to do.
  */
 export class ScheduledJob implements AsyncDisposable {
@@ -192,7 +192,7 @@ export class ScheduledJob implements AsyncDisposable {
 
   async #run(): Promise<void> {
     while (!this.#isOver) {
-      await this.#attempt(async () => (this.#isRegistered ? this.#takeTurn() : this.#register()));
+      await this.#attempt(async () => (this.#isRegistered ? this.#runRound() : this.#register()));
     }
   }
 
@@ -230,7 +230,7 @@ export class ScheduledJob implements AsyncDisposable {
     this.#isRegistered = true;
   }
 
-  async #takeTurn(): Promise<void> {
+  async #runRound(): Promise<void> {
     const state = await this.#records.read({ signal: this.#closing.signal });
     const { definition, latestRun, isRunning, isRequested } = state;
     const nowMs = this.#caller.settings.clock.dateMs();

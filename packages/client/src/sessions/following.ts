@@ -59,20 +59,24 @@ export function mayFollowChecked(ticket: WriteTicket, departure: Departure | nul
 }
 
 /**
- * Where the cluster does not check the order: a write may be sent right behind its predecessors, in the same `turn` of the
+ * Where the cluster does not check the order: a write may be sent right behind its predecessors, in the same `iteration` of the
  * event loop, to the same member, and in the same lane.
  */
-export function mayFollowInLane(ticket: WriteTicket, departure: Departure | null, turn: number): boolean {
+export function mayFollowInLane(
+  ticket: WriteTicket,
+  departure: Departure | null,
+  iteration: number,
+): boolean {
   if (ticket.barrier !== null) return false;
   const batch = departure?.batch ?? null;
   let route = departure?.route ?? null;
-  // A batch is first sent just after the turn in which it was filled.
-  if (ticket.state === 'batched') turn = ticket.turn;
+  // A batch is first sent just after the iteration in which it was filled.
+  if (ticket.state === 'batched') iteration = ticket.iteration;
   for (let link = ticket.behind; link !== null; link = link.nextBehind) {
     const earlier = link.earlier?.ticket;
     if (earlier === undefined || (batch !== null && earlier.batch === batch)) continue;
     if (ticket.lane === null || earlier.lane !== ticket.lane || mayWriteAgain(earlier, ticket)) return false;
-    if (earlier.state === 'unsent' || earlier.turn < turn) return false;
+    if (earlier.state === 'unsent' || earlier.iteration < iteration) return false;
     if (earlier.route?.connection.isReady === false || (route !== null && earlier.route !== route))
       return false;
     route = earlier.route;

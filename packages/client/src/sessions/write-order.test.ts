@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { grpcStatus } from '@quorate/grpc/client';
 import { PutManyRequest } from '@quorate/protocol/internal';
 import { operation, QuorateClient, type QuorateClientOptions } from '../index.ts';
@@ -26,7 +26,7 @@ const outOfOrder: UnaryResult = {
 };
 
 async function settle(): Promise<void> {
-  for (let turn = 0; turn < 4; turn += 1) await nextTurn();
+  for (let iteration = 0; iteration < 4; iteration += 1) await nextIteration();
 }
 
 /** A client whose writes stay in `open` until the test answers them. */

@@ -40,14 +40,14 @@ export class WriteOrder {
   readonly #queues = new KeyQueues();
   readonly #withRanges = new Set<WriteTicket>();
   readonly #latestRanges: WriteTicket[] = [];
-  /** The keys whose queue of several writes has ended in this turn. Their callers are likely to write again. */
+  /** The keys whose queue of several writes has ended in this iteration. Their callers are likely to write again. */
   readonly #hot = new Set<number>();
   #offer: Offer | null = null;
   #last: WriteTicket | null = null;
   #tickets = 0;
   #attempts = 0;
-  #turn = 0;
-  #isTurnEnding = false;
+  #iteration = 0;
+  #isIterationEnding = false;
   #isClosed = false;
 
   constructor(
@@ -114,12 +114,12 @@ export class WriteOrder {
     if (ticket.readsFirst) return false;
     return this.isChecked
       ? mayFollowChecked(ticket, departure)
-      : mayFollowInLane(ticket, departure, this.#turn);
+      : mayFollowInLane(ticket, departure, this.#iteration);
   }
 
   /** Where the write before this one has just been sent. The lanes let a write follow only there. */
   routeToFollow({ blocker }: WriteTicket): Destination | null {
-    return blocker?.state === 'sent' && blocker.turn === this.#turn ? blocker.route : null;
+    return blocker?.state === 'sent' && blocker.iteration === this.#iteration ? blocker.route : null;
   }
 
   /** The sequence numbers that an attempt names as its predecessors. Undefined if there are none, or nobody would check them. */
@@ -283,14 +283,14 @@ export class WriteOrder {
 
   #markHot(link: KeyLink): void {
     this.#hot.add(link.hash);
-    this.#endTurnSoon();
+    this.#endIterationSoon();
   }
 
   #depart(ticket: WriteTicket, id: WriteId, route: Destination | null): void {
     ticket.id = id;
     ticket.route = route;
-    ticket.turn = this.#turn;
-    this.#endTurnSoon();
+    ticket.iteration = this.#iteration;
+    this.#endIterationSoon();
     if (ticket.wasFollowed) this.#wakeFollowers(ticket);
   }
 
@@ -331,12 +331,12 @@ export class WriteOrder {
     setBarrier(ticket, other, false);
   }
 
-  #endTurnSoon(): void {
-    if (this.#isTurnEnding) return;
-    this.#isTurnEnding = true;
+  #endIterationSoon(): void {
+    if (this.#isIterationEnding) return;
+    this.#isIterationEnding = true;
     defer(this.#settings.clock, () => {
-      this.#isTurnEnding = false;
-      this.#turn += 1;
+      this.#isIterationEnding = false;
+      this.#iteration += 1;
       if (this.#hot.size > 0) this.#hot.clear();
     });
   }

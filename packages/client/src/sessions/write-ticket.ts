@@ -35,7 +35,7 @@ export class KeyLink {
  *
  * - `unsent`: it waits for earlier writes, a slot, a connection or its retry, or is with the voters of a nilext write. So is
  *   one whose attempt is bound to be refused.
- * - `batched`: it is in the batch of puts that leaves at the end of this turn.
+ * - `batched`: it is in the batch of puts that leaves at the end of this iteration.
  * - `sent`: an attempt is under way.
  *
  * The transitions are `unsent` to `batched` or `sent`, `batched` to `sent`, `sent` to `sent` by a hedged copy, and both
@@ -71,11 +71,11 @@ export class WriteTicket {
   lane: string | null = null;
 
   state: WriteState = 'unsent';
-  /** Its id, place and turn of the event loop when it was last batched or sent. */
+  /** Its id, place and iteration of the event loop when it was last batched or sent. */
   id: WriteId | null = null;
   route: Destination | null = null;
   batch: object | null = null;
-  turn = 0;
+  iteration = 0;
   /** Orders the latest attempts of all tickets. 0 before the first one. */
   attempt = 0;
 

@@ -14,10 +14,10 @@ export type Handover = {
 
 const pausedUpdates = 16;
 
-/** By the names of the client's queues. An entry lasts for one turn of the event loop. */
+/** By the names of the client's queues. An entry lasts for one iteration of the event loop. */
 const handoversOf = new WeakMap<Caller, Map<string, Handover>>();
 
-/** Offers it to an update that begins in this turn of the event loop. Without one, the reserved place is given up. */
+/** Offers it to an update that begins in this iteration of the event loop. Without one, the reserved place is given up. */
 export function offerHandover({ root, settings }: Caller, name: string, handover: Handover): void {
   const handovers = handoversOf.get(root) ?? new Map<string, Handover>();
   handoversOf.set(root, handovers.set(name, handover));

@@ -18,7 +18,7 @@ const put = {
   operation: OperationMethod.PUT,
 };
 
-test('the requests of a turn leave in few messages, and each gets its own result', async () => {
+test('the requests of an iteration leave in few messages, and each gets its own result', async () => {
   const sent: OperationBatch[] = [];
   const server: MessageStream = {
     send: (body) => void sent.push(OperationBatch.decode(body)),

@@ -48,7 +48,7 @@ export interface OperationConnection {
 }
 
 /**
- * Sends requests to the KV service over one stream of a connection. Those that are made in one turn of the event loop
+ * Sends requests to the KV service over one stream of a connection. Those that are made in one iteration of the event loop
  * leave together, in as few messages as they fit into.
  */
 export class OperationStream {

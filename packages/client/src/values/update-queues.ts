@@ -58,7 +58,7 @@ export class UpdateQueues {
   }
 
   /**
-   * Awaits what the function of the running update has returned. If that outlasts this turn of the event loop, it may be
+   * Awaits what the function of the running update has returned. If that outlasts this iteration of the event loop, it may be
    * waiting for a write to its own key, so the updates of the key let other writes pass.
    */
   async awaitChange<Value>(key: string, changed: Value | Promise<Value>): Promise<Value> {

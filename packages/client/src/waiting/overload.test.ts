@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
 import { QuorateClient, type QuorateClientOptions, QuorateError } from '../index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
@@ -59,7 +59,7 @@ async function run({ options, workMs, roundTripMs, callsPerStep, call }: Load) {
         },
       );
     }
-    await nextTurn();
+    await nextIteration();
   }
   await client.close();
   assert.equal(clock.pending, 0);

@@ -15,7 +15,7 @@ function recorder(isReading: boolean): { stream: Duplex; written: Buffer[] } {
   return { stream, written };
 }
 
-test('the frames of one turn leave in one piece', async () => {
+test('the frames of one iteration leave in one piece', async () => {
   const { stream, written } = recorder(true);
   const writer = new FrameWriter(stream);
   writer.settingsAck();
@@ -31,7 +31,7 @@ test('the frames of one turn leave in one piece', async () => {
   );
 });
 
-test('a long message, and the end of one, do not wait for the end of the turn', async () => {
+test('a long message, and the end of one, do not wait for the end of the iteration', async () => {
   const { stream, written } = recorder(true);
   const writer = new FrameWriter(stream);
   const nextTick = (): Promise<void> => new Promise((resolve) => process.nextTick(resolve));

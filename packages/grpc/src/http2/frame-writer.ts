@@ -12,13 +12,13 @@ import {
   payloadMaxBytes,
 } from './protocol.ts';
 
-/** What is written in one turn leaves in parts of this size, and the rest of it at the end of the turn. */
+/** What is written in one iteration leaves in parts of this size, and the rest of it at the end of the iteration. */
 const slabBytes = 32 * 1024;
 
-/** What leaves at the end of a turn and is not longer is copied, so that its slab can be used again at once. */
+/** What leaves at the end of an iteration and is not longer is copied, so that its slab can be used again at once. */
 const copyMaxBytes = 4 * 1024;
 
-/** A message of this size is worth a system call of its own. It does not wait for the other work of the event loop's turn. */
+/** A message of this size is worth a system call of its own. It does not wait for the other work of the event loop's iteration. */
 const promptMinBytes = 512;
 
 /** Slabs that no connection uses now. Only a connection that is writing needs one. */
@@ -32,7 +32,7 @@ const waitingMaxBytes = 1024 * 1024;
 export const messageHeadBytes = 5;
 
 /**
- * Writes frames. Those of one turn of the event loop leave together, in one system call: they are written one behind
+ * Writes frames. Those of one iteration of the event loop leave together, in one system call: they are written one behind
  * the other into a slab of memory, so that a frame costs no buffer of its own. After a long message, or the last
  * answer that the peer waits for, they leave earlier.
  */
@@ -157,7 +157,7 @@ export class FrameWriter {
     this.#end = slab.writeUInt32BE(code, this.#end);
   }
 
-  /** Gives everything to the stream now, instead of at the end of the turn. */
+  /** Gives everything to the stream now, instead of at the end of the iteration. */
   flush(): void {
     const slab = this.#slab;
     if (slab === null) return;
@@ -210,13 +210,13 @@ export class FrameWriter {
     if (this.#end + bytes > slabBytes) this.flush();
     if (!this.#isScheduled) {
       this.#isScheduled = true;
-      setImmediate(this.#flushTurn);
+      setImmediate(this.#flushIteration);
     }
     this.#slab ??= freeSlabs.pop() ?? Buffer.allocUnsafeSlow(slabBytes);
     return this.#slab;
   }
 
-  readonly #flushTurn = (): void => {
+  readonly #flushIteration = (): void => {
     this.#isScheduled = false;
     this.flush();
   };

@@ -361,7 +361,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
   streamSent(stream: Http2Stream): void {
     if (stream.isReceived) this.#remove(stream);
     else if (this.#requests !== null) this.reset(stream, errorCode.noError);
-    // No other answer could share the system call, so this one does not wait for the next turn of the event loop.
+    // No other answer could share the system call, so this one does not wait for the next iteration of the event loop.
     if (this.#requests !== null && this.#streams.open.size === 0) this.#writer.flushPromptly();
   }
 

@@ -4,7 +4,7 @@ import test from 'node:test';
 import { Http2Connection, type ConnectionUser } from './http2-connection.ts';
 import type { StreamUser } from './http2-stream.ts';
 
-test('an answer waits for the end of the turn only while other requests are open', async () => {
+test('an answer waits for the end of the iteration only while other requests are open', async () => {
   let writes = 0;
   const duplex = new Duplex({
     read: () => undefined,

@@ -35,8 +35,8 @@ import { CorruptionGate } from './corruption-gate.ts';
 /** `onQueued` tells the caller that writes which it submits from now on are proposed after this one. */
 type OrderedCall = Call & { readonly onQueued?: () => void };
 
-/** In how many turns after a tick the store is tidied, if there is so much to do. Each takes a few milliseconds. */
-const tidyTurnsMax = 4;
+/** In how many iterations after a tick the store is tidied, if there is so much to do. Each takes a few milliseconds. */
+const cleanupIterationsMax = 4;
 
 /** The inputs and messages that a feature may delay. */
 const requestKinds: ReadonlySet<Input['type'] | Message['type']> = new Set([
@@ -50,7 +50,7 @@ const requestKinds: ReadonlySet<Input['type'] | Message['type']> = new Set([
 /**
  * Drives the core, the log, the state machine and the peers of one member.
  *
- * Every event becomes an input in one queue. A turn handles the queue: it steps the core, sends messages, starts disk
+ * Every event becomes an input in one queue. An iteration handles the queue: it steps the core, sends messages, starts disk
  * writes and applies committed entries. The results of I/O come back as inputs, so no decision depends on a state that
  * has changed during an await.
  *
@@ -94,8 +94,8 @@ export class Driver {
   /** The inputs that a feature delays. */
   #delayed: Input[] = [];
   #outbox: Message[] = [];
-  #isTurnScheduled = false;
-  #tidyTurns = 0;
+  #isIterationScheduled = false;
+  #cleanupIterations = 0;
   #leaderChanges = 0;
   #lateHeartbeats = 0;
   #lastTickMs = Infinity;
@@ -266,7 +266,7 @@ export class Driver {
     if (call.signal?.aborted === true) throw new ReplicaError('cancelled', 'the caller gave up');
   }
 
-  /** Sends a message in the place of the core. Call it only within a turn. */
+  /** Sends a message in the place of the core. Call it only within an iteration. */
   send(message: Message): void {
     this.#outbox.push(message);
   }
@@ -276,7 +276,7 @@ export class Driver {
     return this.#requests.nextId();
   }
 
-  /** Adds an input for the next turn. */
+  /** Adds an input for the next iteration. */
   enqueue(input: Input): void {
     if (this.isStopped) return;
     this.#inputs.push(input);
@@ -284,7 +284,7 @@ export class Driver {
   }
 
   /**
-   * Whether a feature has something to do before the core gets this input. Ask within a turn, before any step that may
+   * Whether a feature has something to do before the core gets this input. Ask within an iteration, before any step that may
    * append an entry.
    */
   isDelayed(input: Input): boolean {
@@ -305,7 +305,7 @@ export class Driver {
     return false;
   }
 
-  /** Steps the core. Call it only within a turn. */
+  /** Steps the core. Call it only within an iteration. */
   step(given: Input): Output {
     let input = given;
     if (input.type === 'propose') {
@@ -329,7 +329,7 @@ export class Driver {
   }
 
   /**
-   * Steps the core between turns. The next turn sends the resulting messages. Does nothing if the member has stopped.
+   * Steps the core between iterations. The next iteration sends the resulting messages. Does nothing if the member has stopped.
    */
   stepNow(input: Input): void {
     if (this.isStopped) return;
@@ -337,11 +337,11 @@ export class Driver {
     this.wake();
   }
 
-  /** Schedules a turn. */
+  /** Schedules an iteration. */
   wake(): void {
-    if (this.#isTurnScheduled || this.isStopped) return;
-    this.#isTurnScheduled = true;
-    this.clock.defer(() => this.#turn());
+    if (this.#isIterationScheduled || this.isStopped) return;
+    this.#isIterationScheduled = true;
+    this.clock.defer(() => this.#iterate());
   }
 
   /** Stops the member because of an error, which `failed` then has. */
@@ -476,8 +476,8 @@ export class Driver {
     throw new RangeError(`nothing here answers ${request.type}`);
   }
 
-  #turn(): void {
-    this.#isTurnScheduled = false;
+  #iterate(): void {
+    this.#isIterationScheduled = false;
     if (this.isStopped) return;
     try {
       const inputs = this.#delayed.length === 0 ? this.#inputs : [...this.#delayed, ...this.#inputs];
@@ -497,10 +497,10 @@ export class Driver {
       for (const feature of this.#features.with.turn) feature.turn?.();
       this.#flush();
       this.#applyNext();
-      // Old events are read in slices, one each turn, so that watchers with an old start revision do not delay other
+      // Old events are read in slices, one in each iteration, so that watchers with an old start revision do not delay other
       // work.
       if (this.store.feedWatchers()) this.wake();
-      if (this.#tidyTurns > 0) this.#tidy();
+      if (this.#cleanupIterations > 0) this.#cleanUp();
     } catch (error) {
       this.fail(error);
     }
@@ -527,7 +527,7 @@ export class Driver {
   }
 
   #ticked(): void {
-    this.#tidyTurns = tidyTurnsMax;
+    this.#cleanupIterations = cleanupIterationsMax;
     const nowMs = this.clock.monotonicMs();
     if (nowMs - this.#lastTickMs > 2 * this.options.tickMs && this.core.leader === this.memberId) {
       const { addresses } = this.core.status().configuration;
@@ -539,10 +539,10 @@ export class Driver {
   }
 
   /** Throws if a read has found a fault in the engine, so that this is reported now and not only with the next entry. */
-  #tidy(): void {
-    this.#tidyTurns -= 1;
-    if (!this.store.tidy()) this.#tidyTurns = 0;
-    else if (this.#tidyTurns > 0) this.wake();
+  #cleanUp(): void {
+    this.#cleanupIterations -= 1;
+    if (!this.store.tidy()) this.#cleanupIterations = 0;
+    else if (this.#cleanupIterations > 0) this.wake();
   }
 
   #observe(event: RaftEvent): void {
@@ -553,14 +553,14 @@ export class Driver {
     this.#requests.leaderChanged();
   }
 
-  /** Applies one batch in each turn, so that a long apply does not delay heartbeats. */
+  /** Applies one batch in each iteration, so that a long apply does not delay heartbeats. */
   #applyNext(): void {
     const applied = this.applier.applyNext();
     if (this.applier.hasMore) this.wake();
     if (applied === null) return;
     for (const feature of this.#features.with.applied) feature.applied?.(applied);
     const { index } = applied.last;
-    // A follower applies one entry while it writes the next. The end of that write starts a turn anyway.
+    // A follower applies one entry while it writes the next. The end of that write starts an iteration anyway.
     const mayWait = index === this.core.commit && this.persister.isWriting && !this.isStopped;
     if (mayWait) this.#inputs.push({ type: 'applied', index });
     else this.enqueue({ type: 'applied', index });

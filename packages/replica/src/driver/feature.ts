@@ -21,7 +21,7 @@ export const noKeys: ReadKeys = () => [];
 /**
  * A part of a member that the driver does not know. It is created with the driver, added to it, and implements the
  * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `wallTimeOf`, `admit`, `orders`, `holds`,
- * `queued`, `stop` and `close` are called within a turn.
+ * `queued`, `stop` and `close` are called within an iteration.
  */
 export interface Feature {
   /** The handlers of peers' requests, by type. A rejection becomes a refusal with the error's code. */
@@ -39,7 +39,7 @@ export interface Feature {
   /** A write has its place in the queue for the log. `answer` settles when it has left that queue, applied or not. */
   queued?(body: CommandBody, call: Call, answer: Promise<unknown>): void;
   /**
-   * Whether the core must get this input later. It is offered again in every turn. The feature may first step the core
+   * Whether the core must get this input later. It is offered again in every iteration. The feature may first step the core
    * with an input of its own. Only proposals and reads are offered, of this member or forwarded by another.
    */
   delays?(input: Input): boolean;
@@ -63,7 +63,7 @@ export interface Feature {
    * leader. Must not step the core.
    */
   stepped?(input: Input, output: Output): void;
-  /** Called when all inputs of the turn are handled, before messages are sent. May step the core. */
+  /** Called when all inputs of the iteration are handled, before messages are sent. May step the core. */
   turn?(): void;
   /** The core does not get this message, because it makes no sense to this member. */
   refused?(message: Message): void;

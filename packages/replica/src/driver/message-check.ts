@@ -31,7 +31,7 @@ export class MessageCheck {
     this.#options = options;
   }
 
-  /** Whether the core may get the message in this turn. Logs the reason if not. */
+  /** Whether the core may get the message in this iteration. Logs the reason if not. */
   passes(message: Message): boolean {
     const fault = this.#options.core.findFault(message) ?? this.#faultInCommands(message);
     if (fault === null) return true;

@@ -29,7 +29,7 @@ export class WriteAdmission {
   /** Proposed writes whose callers have gone, by sequence number. The cluster still works on them. */
   readonly #abandoned = new Map<number, QueueTicket>();
   #abandonedMs = 0;
-  /** The callers that were refused in this turn of the event loop. */
+  /** The callers that were refused in this iteration of the event loop. */
   readonly #refused = new Set<object>();
   #period = { fromMs: 0, idleMs: 0 };
   /** Whether the event loop was hardly idle in the last period, and not mostly because it applied entries. */

@@ -118,7 +118,7 @@ test('writes are refused while too many committed entries wait to be applied', a
   const leader = await cluster.awaitLeader();
   await cluster.clock.advance(100);
   const call = { deadlineMs: cluster.clock.monotonicMs() + 1_000 };
-  // One turn proposes them all, and each turn applies one.
+  // One iteration proposes them all, and each iteration applies one.
   const burst = Promise.all(
     Array.from({ length: 20 }, (_, number) => leader.propose(put(`k${number}`, 1), call)),
   );

@@ -23,7 +23,7 @@ const sliceMaxRecords = 512;
 const slicePauseMs = 1;
 /** So many changes are measured for each new one, so that measuring is faster than writing. */
 const measuredPerWritten = 8;
-/** The most new records of one turn that add to its work. */
+/** The most new records of one iteration that add to its work. */
 const writtenMaxRecords = 2048;
 /**
  * A large compaction is made in steps. Records are removed key by key, so pages become free only near the end of a step,
@@ -59,7 +59,7 @@ export class QuotaCompaction implements Feature {
   #goal = { revision: 0, reason: '' };
   #lastPosition: number;
   #isTick = false;
-  /** Whether the last turn found nothing to do, and no entry was applied since. */
+  /** Whether the last iteration found nothing to do, and no entry was applied since. */
   #isIdle = false;
   #isFull = false;
   #hasRefused = false;

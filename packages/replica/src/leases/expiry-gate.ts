@@ -14,8 +14,8 @@ import {
 } from '../time/clock-policies.ts';
 import { endTimeAt } from './end-time.ts';
 
-/** The most leases that one turn looks at. */
-const turnMaxLeases = 20_000;
+/** The most leases that one iteration looks at. */
+const iterationMaxLeases = 20_000;
 /**
  * A shorter lapse is ignored. The limit grows by the time that a new leader needs to look at each lease, so that the wait is no
  * worse than the lapse, up to so many election timeouts.
@@ -214,7 +214,7 @@ export class ExpiryGate implements Feature {
   #advance(walk: Walk): boolean {
     const { store, logger } = this.#driver;
     const wallTime = this.#wallClock.now();
-    for (let count = 0; count < turnMaxLeases; count++) {
+    for (let count = 0; count < iterationMaxLeases; count++) {
       if (walk.current === undefined) return true;
       if (this.#mustWait(store.lease(walk.current.id), walk, wallTime)) {
         if (this.#mayWait(walk)) return false;

@@ -345,7 +345,7 @@ describe('an id that is granted again', () => {
     });
   }
 
-  test('is in the log when a precondition of the same turn is checked', async () => {
+  test('is in the log when a precondition of the same iteration is checked', async () => {
     await using cluster = await ReplicaCluster.start({ members: 1 });
     const leader = await cluster.awaitLeader();
     const { lastIndex } = leader.status();

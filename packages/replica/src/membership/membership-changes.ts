@@ -24,7 +24,7 @@ import {
 import { type AskMember, RollCall } from './roll-call.ts';
 import { chooseSuccessor } from './successor.ts';
 
-/** The state of the cluster in one turn. */
+/** The state of the cluster in one iteration. */
 export type MembershipView = Omit<ClusterView, 'configuration'> & {
   readonly status: RaftStatus;
   /** The configurations that may be in force. See `RaftCore.configurations`. */
@@ -119,7 +119,7 @@ export class MembershipChanges {
   }
 
   /** Whether `turn` has work. */
-  get wantsTurn(): boolean {
+  get hasWork(): boolean {
     return this.#running !== null || this.#promotionDue;
   }
 

@@ -47,7 +47,7 @@ async function grow(cluster: ReplicaCluster, asked: Replica, asLearner = false):
   return cluster.join(id, asked.status().commitIndex);
 }
 
-/** Removes members, and disconnects the first one in the turn in which its newest configuration `isLast`. */
+/** Removes members, and disconnects the first one in the iteration in which its newest configuration `isLast`. */
 async function removeUnheard(
   cluster: ReplicaCluster,
   leader: Replica,

@@ -203,10 +203,10 @@ export class Membership implements Feature {
 
   turn(): void {
     const { core, clock } = this.#driver;
-    if (this.#changes.wantsTurn) this.#changes.turn(this.#view(), this.#driver);
+    if (this.#changes.hasWork) this.#changes.turn(this.#view(), this.#driver);
     if (this.#settled !== core.committedConfiguration) {
       this.#settled = core.committedConfiguration;
-      // Wait one turn, so that a client that has removed this member gets the response first.
+      // Wait one iteration, so that a client that has removed this member gets the response first.
       clock.defer(() => this.#settle());
     }
   }

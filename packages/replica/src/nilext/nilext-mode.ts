@@ -36,7 +36,7 @@ export class NilextMode {
     return deciding?.index ?? lastIndex - cache.length;
   }
 
-  /** Appends a switch if the mode differs from the option. Only for a leader whose recovery is applied, within a turn. */
+  /** Appends a switch if the mode differs from the option. Only for a leader whose recovery is applied, within an iteration. */
   followOption(): void {
     const driver = this.#driver;
     if (this.isOn === this.isWanted || this.#switchedTerm === driver.core.term) return;

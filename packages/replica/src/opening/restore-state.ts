@@ -78,9 +78,9 @@ async function fetchSnapshot(options: RestoreStateOptions, index: number): Promi
   const cancel = (): void => void fetching.close();
   starting?.addEventListener('abort', cancel);
   try {
-    for (let turn = 0; !(await fetching.tryPeer(turn)); turn += 1) {
+    for (let attempt = 0; !(await fetching.tryPeer(attempt)); attempt += 1) {
       if (starting?.aborted === true) throw new ReplicaError('stopped', 'the start was cancelled');
-      if (turn === peers.length)
+      if (attempt === peers.length)
         logger.warn({ index }, 'no member has a snapshot for this one yet, will keep asking');
       await new Promise<void>((resolve) => void clock.setTimer(pauseMs, resolve));
     }
@@ -129,8 +129,8 @@ class Fetching implements SnapshotDemand {
   }
 
   /** Asks one peer, the next one each turn. Returns whether the snapshot is complete. */
-  async tryPeer(turn: number): Promise<boolean> {
-    const peer = this.#peers[turn % this.#peers.length];
+  async tryPeer(attempt: number): Promise<boolean> {
+    const peer = this.#peers[attempt % this.#peers.length];
     if (peer !== undefined) this.#receiver.fetch(peer.id, this.#index);
     await this.#receiver.idle();
     if (this.#failure !== null) throw this.#failure;

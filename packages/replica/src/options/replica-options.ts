@@ -127,7 +127,7 @@ export type ReplicaMeasures = {
   /** The unanswered writes and reads of this member's clients. */
   readonly pendingWrites: number;
   readonly pendingReads: number;
-  /** The inputs that wait for the next turn. */
+  /** The inputs that wait for the next iteration. */
   readonly inputs: number;
   /** The bytes of entries that are not durable on this member yet. */
   readonly unwrittenBytes: number;

@@ -6,7 +6,7 @@ import { ReplicaError } from '../replica-error.ts';
 import { stagesOf } from '../timing/call-stages.ts';
 import { Rotation } from './rotation.ts';
 
-/** The time for new reads in one turn, in milliseconds. A single step may exceed it. */
+/** The time for new reads in one iteration, in milliseconds. A single step may exceed it. */
 const arrivalsMaxMs = 1;
 /**
  * The most waiting reads. This is more than the calls and streams of one client, so that no client can keep others from
@@ -21,8 +21,8 @@ const diskWaitMaxMs = 60_000;
 type Wake = () => void;
 
 /**
- * Schedules reads in turns, so that a long read does not delay other work. In each turn, one long read does one step,
- * and the callers alternate. New reads have their own time in each turn, so that a short one never waits for long ones.
+ * Schedules reads in turns, so that a long read does not delay other work. In each iteration, one long read does one step,
+ * and the callers alternate. New reads have their own time in each iteration, so that a short one never waits for long ones.
  */
 export class ReadTurns {
   readonly #clock: Clock;

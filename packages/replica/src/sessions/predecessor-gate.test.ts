@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { type CommandBody, StoreError } from '@quorate/kv';
 import { PutManyRequest, PutRequest } from '@quorate/protocol';
 import { PredecessorGate, predecessorWaitMs } from './predecessor-gate.ts';
@@ -89,7 +89,7 @@ test('a predecessor that has left the queue without being executed is missing ag
   await propose(1, []);
   queue.get(1)?.reject(new Error('overloaded'));
   queue.delete(1);
-  await nextTurn();
+  await nextIteration();
   await Promise.all([propose(2, [1]), propose(1, [])]);
   assert.deepEqual([...queue.keys()], [1, 2]);
 });

@@ -19,7 +19,7 @@ export function plainSealer(key = 0): Sealer {
   };
 }
 
-/** The production reader, with its scratch stores in memory. It needs no turn of the event loop. */
+/** The production reader, with its scratch stores in memory. It needs no iteration of the event loop. */
 export async function openMemoryReader(
   bucket: Bucket,
   options: ChainFilter & Partial<BackupSource> = {},

@@ -331,7 +331,7 @@ export class ReplicaCluster implements AsyncDisposable {
     this.#travelling.add(timer);
   }
 
-  /** Hands something over in a later turn, unless it is lost. */
+  /** Hands something over in a later iteration, unless it is lost. */
   #carry(from: MemberId, to: MemberId, deliver: (mailbox: Mailbox) => void): void {
     this.#travel(() => {
       const mailbox = this.#mailboxes.get(to);

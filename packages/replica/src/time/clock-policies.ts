@@ -102,7 +102,7 @@ export class ExpiryClock implements Feature {
     return { earliestMs: wallMs + (lowMs - ownMs), latestMs: wallMs + (highMs - ownMs) };
   }
 
-  /** Compares the clocks unless that was done lately. A turn follows. */
+  /** Compares the clocks unless that was done lately. An iteration follows. */
   refresh(): void {
     if (this.#driver.clock.monotonicMs() - this.#askedMs >= keptMs) void this.#ask();
   }

@@ -509,7 +509,7 @@ function healthOf({ health }: ClusterPlan, host: number): NonNullable<MemberOpti
 /** So small that short runs have many checkpoints. */
 const checkpointOptions: CheckpointOptions = { minRecords: 1, partMaxKeys: 2 };
 
-/** So few that most deletions of ranges and leases take several turns. */
+/** So few that most deletions of ranges and leases take several iterations. */
 const deletionSliceKeys = 1;
 
 function watchOptionsOf({ watch }: ClusterPlan): WatchOptions {

@@ -15,7 +15,7 @@ const { queueMicrotask } = globalThis;
  * After each event, all promise reactions that follow from it run before the next event. For that, `step` runs in the
  * next-tick queue of Node.js. It runs one event, and queues a microtask that puts `step` into the next-tick queue
  * again. Node.js empties the microtask queue before it runs the next tick, so all reactions come first, however long
- * their chains are. This needs no turn of the event loop, takes much less than a microsecond, and depends only on the
+ * their chains are. This needs no iteration of the event loop, takes much less than a microsecond, and depends only on the
  * order in which promises settle.
  *
  * Times are integer microseconds since the start of the run.

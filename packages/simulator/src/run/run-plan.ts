@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { thisMember } from '@quorate/kv';
 import type { RaftCore } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
@@ -100,7 +100,7 @@ export async function runPlan(plan: RunPlan, level: TraceLevel): Promise<RunResu
   try {
     const run = new Run(plan, level, engineHosts);
     await run.execute();
-    await nextTurn(); // Node reports rejections that nobody handled when it comes to its event loop.
+    await nextIteration(); // Node reports rejections that nobody handled when it comes to its event loop.
     return run.result(rejections.first);
   } finally {
     restoreJobs();

@@ -29,7 +29,7 @@ const ownCallBytes = 500_000;
 const callsMax = 300;
 
 /**
- * Increments a shared counter: alone, several times in one turn, and in a transaction with keys that expire. It also sets
+ * Increments a shared counter: alone, several times in one iteration, and in a transaction with keys that expire. It also sets
  * a counter of its own, which takes one round trip in the mode nilext, and increments that. Its connections break during
  * calls. Returns to die.
  */

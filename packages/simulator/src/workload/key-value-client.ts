@@ -45,7 +45,7 @@ export type KeyValueClientParts = {
 
 /**
  * A program that reads and writes keys by the real client, and records its calls. It often makes several calls in one
- * turn, which the client batches. Now and then it restarts, with other endpoints and a new session.
+ * iteration, which the client batches. Now and then it restarts, with other endpoints and a new session.
  */
 export class KeyValueClient {
   readonly #parts: KeyValueClientParts;

@@ -20,7 +20,7 @@ test('beyond 64 MiB in all queues, the watchers that fell behind first drop thei
   );
 });
 
-test('other work gets a turn while very many watchers are closed', async () => {
+test('other work can run while very many watchers are closed', async () => {
   const pool = new WatchPool(new Caller(toSettings({ endpoints: 'nowhere.invalid:1' })));
   const request = WatchCreateRequest.create({ startRevision: 5 });
   const watchers = Array.from(

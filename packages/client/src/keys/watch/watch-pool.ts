@@ -63,7 +63,7 @@ export class WatchPool implements WatcherOwner {
   /** Starts a new watcher that has no start revision. No later write of the client gets ahead of it. */
   start(watcher: Watcher): void {
     this.caller.watchStarts.add(watcher);
-    // A loop that begins in this turn starts the watcher itself.
+    // A loop that begins in this iteration starts the watcher itself.
     defer(this.caller.settings.clock, () => watcher.open());
   }
 

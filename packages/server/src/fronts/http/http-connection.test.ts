@@ -14,7 +14,7 @@ import { readBody } from '../gateway/request-body.ts';
 import type { HttpRequest, HttpResponse } from '../http-messages.ts';
 import { HttpServer } from './http-server.ts';
 
-/** Only the time is simulated: turns of the event loop pass by themselves, as sockets need them. */
+/** Only the time is simulated: iterations of the event loop pass by themselves, as sockets need them. */
 class TurningClock extends ManualClock {
   override defer(callback: () => void): void {
     new SystemClock().defer(callback);

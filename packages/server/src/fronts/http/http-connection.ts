@@ -271,7 +271,7 @@ export class HttpConnection {
     } else if (response.req.complete) this.#awaitRequest();
     else this.#limit({ kind: 'skipping', response }, requestTimeoutMs, () => this.#close());
     if (this.#refusal !== null) this.refuse(this.#refusal);
-    // Requests that are answered without waiting would otherwise follow each other in one turn of the event loop.
+    // Requests that are answered without waiting would otherwise follow each other in one iteration of the event loop.
     if (this.#feed.length > 0) this.#clock.defer(() => this.#advance());
     else this.#advance();
   }

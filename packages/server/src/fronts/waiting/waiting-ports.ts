@@ -54,11 +54,11 @@ export class WaitingPorts {
     }
   }
 
-  /** Passes what waits at the port of an option to its successor. Call it for all ports in one turn. */
+  /** Passes what waits at the port of an option to its successor. Call it for all ports in one iteration. */
   handOver(option: FrontOption, successor: Successor): void {
     this.#isHandedOver = true;
     this.#fronts.get(option)?.handOver(successor);
-    // The requests go on only after this turn, when the other ports have their successors too.
+    // The requests go on only after this iteration, when the other ports have their successors too.
     this.#wait?.end();
   }
 

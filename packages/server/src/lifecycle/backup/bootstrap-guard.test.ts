@@ -3,7 +3,7 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { timelineRecordName, newChainName, objectName, recordName } from '@quorate/backup/internal';
 import { createSealer } from '@quorate/backup/internal/node';
 import { MemoryBucket } from '@quorate/backup/testing';
@@ -77,7 +77,7 @@ class Site {
   async until(condition: () => boolean): Promise<void> {
     while (!condition()) {
       await this.clock.advance(1_000);
-      await nextTurn();
+      await nextIteration();
     }
   }
 }

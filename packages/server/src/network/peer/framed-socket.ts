@@ -50,7 +50,7 @@ export class FramedSocket {
   readonly #probes = new Set<(alive: boolean) => void>();
   #ended = false;
 
-  /** `start` must follow in the same turn of the event loop. */
+  /** `start` must follow in the same iteration of the event loop. */
   constructor(socket: Socket, clock: Clock, events: FramedSocketEvents) {
     this.#socket = socket;
     this.#clock = clock;

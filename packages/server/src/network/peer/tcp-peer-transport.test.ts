@@ -102,7 +102,7 @@ test('messages that are sent together leave at once, as one batch', async () => 
   assert.equal(peer.messages(n1, n2).length, 50);
 });
 
-test('a message to a disconnected peer is dropped, and reported once a turn', async () => {
+test('a message to a disconnected peer is dropped, and reported once in each iteration', async () => {
   const first = await open(1n);
   const second = await open(2n);
   first.meet(second); // n2 does not know n1 and turns it away.

@@ -85,7 +85,7 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #pastInbound = new Map<MemberId, Traffic>();
   /** Peers whose process is known to run. */
   readonly #running = new Set<MemberId>();
-  /** Peers that will be reported as unreachable at the end of this turn. */
+  /** Peers that will be reported as unreachable at the end of this iteration. */
   readonly #unreachable = new Set<MemberId>();
   readonly #refusals: RefusalLog;
   readonly #calls: PeerCalls;

@@ -2,15 +2,15 @@ import type { Clock } from '@quorate/replica';
 import { LoadShedder } from '@quorate/replica/internal';
 import { replicaFailure } from '../errors/error-table.ts';
 
-/** After answers with so many bytes, the next ones wait for another turn of the event loop. */
-const turnMaxBytes = 4 * 1024 * 1024;
+/** After answers with so many bytes, the next ones wait for another iteration of the event loop. */
+const iterationMaxBytes = 4 * 1024 * 1024;
 
 /**
- * Limits the answers that are made in one turn. One read index wakes thousands of reads, and one write thousands of watch
+ * Limits the answers that are made in one iteration. One read index wakes thousands of reads, and one write thousands of watch
  * streams. Each makes its own copy of a large value, and all copies would exist before a front has sent or refused the first.
  * Each call and each stream waits for its answer, so their pools limit the queue.
  */
-export class AnswerTurns {
+export class AnswerBudget {
   readonly #clock: Clock;
   readonly #waiting: (() => void)[] = [];
   readonly #load: LoadShedder;
@@ -22,7 +22,7 @@ export class AnswerTurns {
   }
 
   /**
-   * Calls `make` at once if this turn has room, and otherwise after those that wait already. Throws `overloaded` if these take
+   * Calls `make` at once if this iteration has room, and otherwise after those that wait already. Throws `overloaded` if these take
    * too long for the deadline.
    */
   run<Answer>(
@@ -30,7 +30,7 @@ export class AnswerTurns {
     bytesOf: (answer: Answer) => number,
     deadlineMs = Infinity,
   ): Answer | Promise<Answer> {
-    if (this.#bytes < turnMaxBytes) return this.#make(make, bytesOf);
+    if (this.#bytes < iterationMaxBytes) return this.#make(make, bytesOf);
     if (this.#load.refuses(deadlineMs)) throw replicaFailure('overloaded');
     const ticket = this.#load.enter();
     return new Promise((resolve) => {
@@ -45,14 +45,14 @@ export class AnswerTurns {
   #make<Answer>(make: () => Answer, bytesOf: (answer: Answer) => number): Answer {
     const answer = make();
     this.#bytes += bytesOf(answer);
-    if (this.#bytes >= turnMaxBytes) this.#clock.defer(() => this.#beginTurn());
+    if (this.#bytes >= iterationMaxBytes) this.#clock.defer(() => this.#beginIteration());
     return answer;
   }
 
-  #beginTurn(): void {
+  #beginIteration(): void {
     this.#bytes = 0;
     let count = 0;
-    while (count < this.#waiting.length && this.#bytes < turnMaxBytes) this.#waiting[count++]?.();
+    while (count < this.#waiting.length && this.#bytes < iterationMaxBytes) this.#waiting[count++]?.();
     this.#waiting.splice(0, count);
   }
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@quorate/replica/testing';
-import { AnswerTurns } from './answer-turns.ts';
+import { AnswerBudget } from './answer-budget.ts';
 
-test('a turn makes 4 MiB of answers, and later turns make the others in order', async () => {
+test('an iteration makes 4 MiB of answers, and later iterations make the others in order', async () => {
   const deferred: (() => void)[] = [];
-  const turns = new AnswerTurns(
+  const turns = new AnswerBudget(
     Object.assign(new ManualClock(), { defer: (work: () => void) => deferred.push(work) }),
   );
   const made: number[] = [];
@@ -35,7 +35,7 @@ test('a turn makes 4 MiB of answers, and later turns make the others in order', 
 test('an answer that would be made after its deadline is refused', () => {
   const deferred: (() => void)[] = [];
   let nowMs = 0;
-  const turns = new AnswerTurns(
+  const turns = new AnswerBudget(
     Object.assign(new ManualClock(), {
       defer: (work: () => void) => deferred.push(work),
       monotonicMs: () => nowMs,
