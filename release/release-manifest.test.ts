@@ -11,7 +11,7 @@ test('versions of the repository stay in step, and others stay as they are', () 
   assert.deepEqual(dependencies, { two: '0.2.0', pino: '10.4.0' });
 });
 
-test('a public package can be published by a stranger to npm, and names its repository if there is one', () => {
+test('a public package can be published by a newcomer to npm, and names its repository if there is one', () => {
   const manifest = { name: 'one', version: '0.1.0' };
   const anonymous = releaseManifest(manifest, 'packages/one', release);
   assert.deepEqual(anonymous['publishConfig'], { access: 'public', provenance: true });

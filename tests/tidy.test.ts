@@ -31,7 +31,7 @@ const rules: readonly { readonly title: string; readonly rule: Rule }[] = [
   { title: 'no any', rule: anyTypes },
   { title: 'private members are #private', rule: privateMembers },
   { title: 'constants are in camelCase', rule: constantNames },
-  { title: 'no stranger can make a pattern slow', rule: slowPatterns },
+  { title: 'no untrusted input can make a pattern slow', rule: slowPatterns },
   { title: 'every test runs', rule: focusedTests },
   { title: 'the core, the replica and the state machine are deterministic', rule: deterministicPackages },
   { title: 'packages look alike', rule: manifests },
@@ -397,7 +397,7 @@ test('a constant in capitals is caught, a name taken out of an object is not', (
   assertCaught(constantNames, { [path]: text }, `${path}:3:`, 'the constant LOG_MAX_BYTES');
 });
 
-test('a pattern that takes the square of its text is caught where strangers write the text', () => {
+test('a pattern that takes the square of its text is caught where the text is untrusted', () => {
   const path = 'packages/protocol/src/one.ts';
   const manifest = { 'packages/protocol/package.json': '{}' };
   const fine = ['/^=*a+$/', '/ab+/', '/a+/y', '/[a-z]{1,3}x/', '/(?:a|b)c*/']

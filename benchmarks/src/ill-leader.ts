@@ -6,21 +6,21 @@ import { type FaultKind, Probe } from '@quorate/bench/internal';
 import { buildGoProgram } from './go-program.ts';
 import { behindHaproxy, hasHaproxy } from './ill-leader/behind-haproxy.ts';
 import { GoProbe } from './ill-leader/go-probe.ts';
-import { type Illness, measureIllness, type StartProbe } from './ill-leader/measure-illness.ts';
+import { type Impairment, measureImpairment, type StartProbe } from './ill-leader/measure-impairment.ts';
 import { choice, integer, readFlags, UsageError } from './options.ts';
 import { Progress } from './progress.ts';
 import { median } from './speed.ts';
 import { chooseSystems } from './systems.ts';
 import { table } from './table.ts';
 
-/** Compares what one client sees while the leader is ill, through Quorate's client and through etcd's for Go. */
+/** Compares what one client sees while the leader is unhealthy, through Quorate's client and through etcd's for Go. */
 
 const allFaults = ['pause', 'hung-disk', 'slow-disk', 'stutter'] as const;
 const allRoutes = ['direct', 'haproxy'] as const;
 
 const usage = `Usage: npm run bench:ill-leader -- [options]
 
-Makes the leader of three members ill while a client puts every 20 ms and keeps a lease alive.
+Makes the leader of three members unhealthy while a client puts every 20 ms and keeps a lease alive.
 Measures Quorate, and etcd if it is on the PATH. Faults of etcd's disk need strace.
 
 Options:
@@ -99,7 +99,7 @@ async function measureSystem(
   const rows: string[][] = [];
   for (const fault of faults) {
     for (const { client, start } of clients) {
-      const found: Illness[] = [];
+      const found: Impairment[] = [];
       for (let round = 1; round <= rounds; round += 1) {
         progress.show(`${system.name}, ${client}: ${fault}, round ${round} of ${rounds}`);
         found.push(await measureNewCluster(system, fault, start));
@@ -112,20 +112,20 @@ async function measureSystem(
 }
 
 /** Each fault gets a cluster of its own, because members pause between handovers. */
-async function measureNewCluster(system: System, fault: FaultKind, start: StartProbe): Promise<Illness> {
+async function measureNewCluster(system: System, fault: FaultKind, start: StartProbe): Promise<Impairment> {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
   try {
     await using cluster = await Cluster.start({ directory, members: 3, system, withDiskFaults: true });
-    return await measureIllness(cluster, fault, start);
+    return await measureImpairment(cluster, fault, start);
   } finally {
     await rm(directory, { recursive: true, force: true });
   }
 }
 
 /** Medians over the rounds, but the longest time until the latency is back, and the sums of the counts. */
-function summarize(found: readonly Illness[]): string[] {
-  const all = (field: Exclude<keyof Illness, 'isLeaseKept'>): number[] =>
-    found.map((illness) => illness[field] ?? Infinity);
+function summarize(found: readonly Impairment[]): string[] {
+  const all = (field: Exclude<keyof Impairment, 'isLeaseKept'>): number[] =>
+    found.map((impairment) => impairment[field] ?? Infinity);
   const text = (ms: number, digits: number, otherwise: string): string =>
     Number.isFinite(ms) ? ms.toFixed(digits) : otherwise;
   return [

@@ -181,7 +181,7 @@ tests:
           - { labels: '{alertname="QuorateMemberIsolated"}', value: 1 }
           - { labels: '{alertname="QuorateCertificateExpires"}', value: 1 }
 
-  - name: a leader gives way because its disk hangs, and another for a priority
+  - name: a leader hands over because its disk hangs, and another for a priority
     interval: 1m
     input_series:
       - { series: 'quorate_disk_hung_seconds{job="quorate", instance="n1"}', values: 0 0 30+60x10 }

@@ -227,9 +227,9 @@ describe('the network between processes', () => {
     known.say(hellos[0]?.slice(0, 5) ?? '');
     known.say(hellos[0]?.slice(5) ?? '');
     await known.isClosed();
-    using stranger = new Caller(proxy.port);
-    stranger.say(hellos[1] ?? '');
-    await stranger.hears(hellos[1] ?? '');
+    using outsider = new Caller(proxy.port);
+    outsider.say(hellos[1] ?? '');
+    await outsider.hears(hellos[1] ?? '');
     assert.equal(echo.received, hellos[1]);
   });
 });

@@ -68,6 +68,6 @@ test('the client logs in to etcd, and again after changes of users and a restart
   assert.deepEqual([await next(), await next()], ['after the change', 'after the restart']);
   await events.return();
   const wrong = { ...user, password: 'guess' };
-  await using stranger = new QuorateClient({ endpoints, timeoutMs, tls: tlsFor('ada'), user: wrong });
-  await assert.rejects(stranger.get('a'), { code: 'wrong-password' });
+  await using outsider = new QuorateClient({ endpoints, timeoutMs, tls: tlsFor('ada'), user: wrong });
+  await assert.rejects(outsider.get('a'), { code: 'wrong-password' });
 });

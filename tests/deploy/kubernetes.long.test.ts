@@ -267,7 +267,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
         peerUrl: `https://quorate-${ordinal}.quorate:2380`,
       })),
     ]);
-    // The key of the authority stays outside of the cluster.
+    // The key of the CA stays outside of the cluster.
     await rename(join(certificates, 'ca.key'), authority);
     await plane.kubectl('create', 'secret', 'generic', 'quorate-certificates', `--from-file=${certificates}`);
     await plane.kubectl('apply', '-k', join(manifests, 'tls'));

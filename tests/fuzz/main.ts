@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { Command, InvalidArgumentError } from 'commander';
 
 const root = join(import.meta.dirname, '../..');
-/** Each file tries to break what reads the bytes of strangers. */
+/** Each file tries to break what reads untrusted input. */
 const pattern = 'packages/*/src/**/hostile-*.property.test.ts';
 /** How many inputs each test of a file gets before the next file has its turn. A whole database takes long. */
 const inputsPerRound = (file: string): number => (file.includes('hostile-etcd-file') ? 2_000 : 50_000);

@@ -154,7 +154,7 @@ export const authenticationMutations: readonly Mutation[] = [
   },
   {
     name: 'user-locked-out-by-strangers',
-    fault: 'a stranger who guesses for a user keeps the user out everywhere',
+    fault: 'an attacker who guesses for a user keeps the user out everywhere',
     edits: [
       {
         file: `${api}/auth/login-limits.ts`,

@@ -12,7 +12,7 @@ function scenario(name: string): Detector {
   return simulate(3, '--scenario', name);
 }
 
-/** Faults in the rules by which an ill leader is replaced, and a healthy one stays. */
+/** Faults in the rules by which an unhealthy leader is replaced, and a healthy one stays. */
 export const healthMutations: readonly Mutation[] = [
   {
     name: 'successor-needs-hung-disk',
@@ -116,7 +116,7 @@ export const healthMutations: readonly Mutation[] = [
   },
   {
     name: 'one-stall-is-illness',
-    fault: 'a leader gives way after a single stall of its event loop',
+    fault: 'a leader hands over leadership after a single stall of its event loop',
     edits: [
       {
         file: delays,
@@ -144,7 +144,7 @@ export const healthMutations: readonly Mutation[] = [
     edits: [
       {
         file: rules,
-        find: 'if (!isFarBehindQuorum(leader.configuration, illness.delayMs, conditions)) return null;',
+        find: 'if (!isFarBehindQuorum(leader.configuration, impairment.delayMs, conditions)) return null;',
         replace: '',
       },
     ],
@@ -164,14 +164,14 @@ export const healthMutations: readonly Mutation[] = [
   },
   {
     name: 'no-rest-after-illness',
-    fault: 'a member that has given way soon leads again',
-    edits: [{ file: health, find: 'this.#rest(this.#restAfterIllnessMs);', replace: '' }],
+    fault: 'a member that has handed over leadership soon leads again',
+    edits: [{ file: health, find: 'this.#rest(this.#restAfterHandoverMs);', replace: '' }],
     detectors: [scenario('ill-favourite')],
   },
   {
     name: 'rest-not-doubled',
-    fault: 'a member that gives way again and again rests no longer for that',
-    edits: [{ file: health, find: '2 * this.#restAfterIllnessMs', replace: 'this.#restAfterIllnessMs' }],
+    fault: 'a member that hands over leadership again and again rests no longer for that',
+    edits: [{ file: health, find: '2 * this.#restAfterHandoverMs', replace: 'this.#restAfterHandoverMs' }],
     detectors: [scenario('ill-favourite')],
   },
   {

@@ -176,7 +176,7 @@ export const lockMutations: readonly Mutation[] = [
     fault: 'the key that a delayed request creates after the clean-up owns the name',
     edits: [
       {
-        file: 'packages/client/src/coordination/stray-keys.ts',
+        file: 'packages/client/src/coordination/orphaned-lock-keys.ts',
         find: 'entry.createRevision > sweep.claimed',
         replace: 'false',
       },
@@ -188,7 +188,7 @@ export const lockMutations: readonly Mutation[] = [
     fault: 'the sweep for the key of a delayed request deletes that of the next call',
     edits: [
       {
-        file: 'packages/client/src/coordination/stray-keys.ts',
+        file: 'packages/client/src/coordination/orphaned-lock-keys.ts',
         find: 'sweep.claimed = revision;',
         replace: '',
       },
@@ -252,7 +252,7 @@ export const lockMutations: readonly Mutation[] = [
     fault: 'a live value that hears nothing from the cluster claims to be in touch',
     edits: [
       {
-        file: 'packages/client/src/values/follower.ts',
+        file: 'packages/client/src/values/prefix-mirror.ts',
         find: 'this.#quietTicks === ticksPerSilence + 1',
         replace: 'this.#quietTicks < 0',
       },

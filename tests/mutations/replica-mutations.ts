@@ -49,8 +49,8 @@ export const replicaMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/driver/driver.ts`,
-        find: 'this.#hasClients ? messages : messages.map(withPatience)',
-        replace: 'messages.map(withPatience)',
+        find: 'this.#hasClients ? messages : messages.map(allowLateNotice)',
+        replace: 'messages.map(allowLateNotice)',
       },
     ],
     detectors: [tests(`${replica}/driver/commit-notices.test.ts`)],

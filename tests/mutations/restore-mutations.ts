@@ -11,7 +11,7 @@ export const restoreMutations: readonly Mutation[] = [
     fault: 'a restore applies all writes of the entry that has its revision',
     edits: [
       {
-        file: `${backup}/reader/store-aside.ts`,
+        file: `${backup}/reader/scratch-store.ts`,
         find: 'if (store.revision >= revision) return;',
         replace: '',
       },

@@ -200,7 +200,7 @@ export const retryMutations: readonly Mutation[] = [
   },
   {
     name: 'late-voters-not-measured',
-    fault: 'the client learns nothing from late acknowledgements, so its patience stays too short',
+    fault: 'the client learns nothing from late acknowledgements, so its timeout stays too short',
     edits: [
       {
         file: `${client}/batching/record-batch.ts`,

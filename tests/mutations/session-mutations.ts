@@ -10,7 +10,7 @@ const simulated = simulate(300, '--mode', 'nilext');
 export const sessionMutations: readonly Mutation[] = [
   {
     name: 'repetition-executed-again',
-    fault: 'a write that a client repeats takes effect again',
+    fault: 'a write that a client retries takes effect again',
     edits: [
       {
         file: `${sessions}/session-table.ts`,

@@ -37,12 +37,12 @@ export const shipperMutations: readonly Mutation[] = [
     'this.#chain?.proofIndex ?? 0)',
   ]),
   mutation('backup-uploads-when-idle', 'every entry causes an upload', [
-    'backlog',
+    'unshipped-writes',
     'isWriteWithoutRevision(command) && outcome.ok',
     'outcome.ok',
   ]),
   mutation('backup-forgets-grants', 'a restarted leader does not upload a write without a revision', [
-    'backlog',
+    'unshipped-writes',
     'this.#unseenThrough = store.appliedIndex;',
     'this.#unseenThrough = 0;',
   ]),

@@ -99,7 +99,7 @@ export const snapshotContentMutations: readonly Mutation[] = [
   },
   {
     name: 'install-keeps-old-facts',
-    fault: 'facts of the old content survive the installation of a snapshot',
+    fault: 'metadata entries of the old content survive the installation of a snapshot',
     edits: [
       {
         file: `${kv}/snapshot/snapshot-installation.ts`,

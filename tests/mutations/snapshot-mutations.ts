@@ -89,7 +89,7 @@ export const snapshotMutations: readonly Mutation[] = [
   },
   {
     name: 'damaged-snapshot-goes-first',
-    fault: 'a damaged snapshot file is set aside before there is another one',
+    fault: 'a damaged snapshot file is quarantined before there is another one',
     edits: [
       {
         file: `${replica}/snapshot/snapshot-source.ts`,

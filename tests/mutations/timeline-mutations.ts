@@ -55,7 +55,7 @@ export const timelineMutations: readonly Mutation[] = [
   },
   {
     name: 'unusable-data-of-other-history-replaced',
-    fault: 'a damaged member sets its data aside, and joins a cluster of another timeline',
+    fault: 'a damaged member quarantines its data, and joins a cluster of another timeline',
     edits: [
       {
         file: 'packages/replica/src/membership/decide-start.ts',

@@ -62,7 +62,7 @@ export const tlsMutations: readonly Mutation[] = [
   },
   {
     name: 'tls-client-as-member',
-    fault: 'whoever has a certificate from the same authority may speak at the peer port',
+    fault: 'whoever has a certificate from the same CA may speak at the peer port',
     edits: [
       {
         file: 'packages/server/src/network/peer/tcp-peer-transport.ts',

@@ -271,6 +271,17 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     },
   },
   {
+    releases: ['0.3.0', '0.4.0'],
+    file: 'migrate/later-writes.test.ts',
+    kind: 'no-promise',
+    reason: 'The test constructs an internal class, which has another name now.',
+    tests: {
+      'the deletion of a key with a TTL does not pass as an expiry': [
+        { replace: 'new Side(', with: "new (await import('./cluster-reader.ts')).ClusterReader(" },
+      ],
+    },
+  },
+  {
     releases: ['0.3.0'],
     file: 'migrate/later-writes.test.ts',
     kind: 'wrong-result',

@@ -7,7 +7,7 @@ import { TestCluster } from './harness/test-cluster.ts';
 const killings = 3;
 const writers = 8;
 
-test('increments that are repeated while leaders are killed take effect once', async () => {
+test('increments that are retried while leaders are killed take effect once', async () => {
   await using cluster = await TestCluster.start({});
   const { client } = cluster;
   const names = Array.from({ length: writers }, (_, number) => `counter/${number}`);
@@ -15,7 +15,7 @@ test('increments that are repeated while leaders are killed take effect once', a
   const options = { timeoutMs: 600_000 };
   let isOver = false;
 
-  /** Counts without reading, so that an increment whose repetition took effect again would fail the next one. */
+  /** Counts without reading, so that an increment whose retry took effect again would fail the next one. */
   const count = async (name: string): Promise<number> => {
     for (let value = 0; ; value += 1) {
       if (isOver) return value;

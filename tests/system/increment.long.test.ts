@@ -19,16 +19,16 @@ test('a thousand callers increment one key while leaders are killed, and the cou
       if (isOver) return;
     }
   };
-  const goesOn = async (): Promise<void> => {
+  const awaitProgress = async (): Promise<void> => {
     const target = sums.length + 2 * callers;
     while (sums.length < target) await Promise.race([counting, setTimeout(10)]);
   };
   const counting = Promise.all(Array.from({ length: callers }, count));
   for (let killing = 0; killing < killings; killing += 1) {
-    await goesOn();
+    await awaitProgress();
     const leader = await cluster.leader();
     await leader.kill();
-    await goesOn();
+    await awaitProgress();
     leader.start();
   }
   isOver = true;

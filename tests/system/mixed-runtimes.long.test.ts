@@ -88,7 +88,7 @@ async function compareWithOthers(cluster: TestCluster, member: MemberProcess): P
   });
 }
 
-/** The number of databases that the member has set aside. */
+/** The number of databases that the member has quarantined. */
 async function damagedStates(member: MemberProcess): Promise<number> {
   const names = await readdir(member.plan.dataDirectory);
   return names.filter((name) => name.startsWith('state.damaged')).length;

@@ -120,8 +120,8 @@ for (const isSecure of [false, true]) {
           await using client = connect();
           const found = await client.get('color');
           assert.deepEqual([found?.text(), found?.modRevision], [color, expected]);
-          await using stranger = connect(false);
-          if (isSecure) await assert.rejects(stranger.get('color'), { code: 'unauthenticated' });
+          await using outsider = connect(false);
+          if (isSecure) await assert.rejects(outsider.get('color'), { code: 'unauthenticated' });
         });
       }
     }

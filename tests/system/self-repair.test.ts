@@ -25,7 +25,7 @@ function databaseOf(member: MemberProcess): string {
   return join(member.plan.dataDirectory, 'state', 'store.sqlite');
 }
 
-/** The number of databases that the member has set aside. */
+/** The number of databases that the member has quarantined. */
 async function damagedStates(member: MemberProcess): Promise<number> {
   const names = await readdir(member.plan.dataDirectory);
   return names.filter((name) => name.startsWith('state.damaged')).length;
@@ -43,7 +43,7 @@ describe('a member whose data is damaged', () => {
     await cluster[Symbol.asyncDispose]();
   });
 
-  test('a damaged database is set aside and rebuilt', async () => {
+  test('a damaged database is quarantined and rebuilt', async () => {
     const [member] = await cluster.followers();
     assert(member !== undefined);
     await member.stop();
@@ -71,7 +71,7 @@ describe('a member whose data is damaged', () => {
     database.close();
     assert.equal(changed.changes, 1);
     member.start();
-    await eventually('the member has set its state aside', async () => {
+    await eventually('the member has quarantined its state', async () => {
       assert.equal(await damagedStates(member), before + 1);
     });
     await assertSameContent(cluster, member);

@@ -41,8 +41,8 @@ for (const { commit, version } of earlierReleases) {
 function run({ Store, MemoryEngine }: typeof current, commands: readonly HistoryCommand[]): unknown {
   const engine = new MemoryEngine();
   const store = Store.open(engine);
-  const outcomes = commands.map((command, place) => {
-    const index = place + 1;
+  const outcomes = commands.map((command, position) => {
+    const index = position + 1;
     const data = current.encodeCommand({ requestId: { member: 1n, sequence: index }, ...command });
     const outcome = store.apply([{ index, term: 1, data }])[0]?.outcome;
     return [

@@ -8,10 +8,10 @@ import type { QuorateClient } from '@quorate/client';
 /** The certificates and the users of one cluster. */
 export class Credentials {
   readonly #directory: string;
-  readonly #authority = CertificateAuthority.create();
+  readonly #ca = CertificateAuthority.create();
   /** No user has this name, so that only the login gives the load its rights. */
-  readonly #client = this.#authority.issueClient('client');
-  readonly #root = this.#authority.issueClient('root');
+  readonly #client = this.#ca.issueClient('client');
+  readonly #root = this.#ca.issueClient('root');
   readonly #user = { name: 'bench', password: randomUUID() };
 
   private constructor(directory: string) {
@@ -22,7 +22,7 @@ export class Credentials {
   static create(directory: string): Credentials {
     const credentials = new Credentials(directory);
     mkdirSync(directory, { recursive: true });
-    credentials.#write('ca', credentials.#authority);
+    credentials.#write('ca', credentials.#ca);
     credentials.#write('client', credentials.#client);
     return credentials;
   }
@@ -36,7 +36,7 @@ export class Credentials {
   accessOf(who: 'user' | 'root'): ClusterAccess {
     const { certificate: cert, key } = who === 'root' ? this.#root : this.#client;
     return {
-      tls: { ca: this.#authority.certificate, cert, key },
+      tls: { ca: this.#ca.certificate, cert, key },
       ...(who === 'user' && { user: this.#user }),
     };
   }
@@ -47,7 +47,7 @@ export class Credentials {
       ...system,
       command: (plain, all) => {
         const member = withHttps(plain);
-        const path = this.#write(member.name, this.#authority.issueMember(member));
+        const path = this.#write(member.name, this.#ca.issueMember(member));
         const flags = ['--', '--peer-'].flatMap((prefix) => [
           `${prefix}cert-file=${path}.crt`,
           `${prefix}key-file=${path}.key`,

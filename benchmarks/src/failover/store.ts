@@ -1,7 +1,7 @@
 import type { Cluster, System } from '@quorate/bench';
 
 /**
- * A replicated store as a stranger sees it: through the plainest protocol that it has, without a client library whose
+ * A replicated store as a client sees it: through the plainest protocol that it has, without a client library whose
  * pauses between attempts would count.
  */
 export type Store = {

@@ -4,7 +4,7 @@ import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '@quorate/bench';
-import type { StartProbe } from './measure-illness.ts';
+import type { StartProbe } from './measure-impairment.ts';
 
 const page = join(import.meta.dirname, '../../../docs/operating/load-balancer.md');
 
@@ -31,7 +31,7 @@ export function behindHaproxy(start: StartProbe, healthPath: string): StartProbe
     const directory = stack.use(await mkdtempDisposable(join(tmpdir(), 'quorate-bench-')));
     const file = join(directory.path, 'haproxy.cfg');
     const [port = 0] = await freePorts(1);
-    // The first connection goes to the first server. At a follower, the client would not meet the ill member.
+    // The first connection goes to the first server. At a follower, the client would not meet the unhealthy member.
     const members = [...endpoints.slice(leader), ...endpoints.slice(0, leader)].map(
       (url) => new URL(url).host,
     );

@@ -4,7 +4,7 @@ export * from './reader/chain-reader.ts';
 export * from './reader/choose-span.ts';
 export * from './reader/moment-source.ts';
 export * from './reader/replay.ts';
-export * from './reader/store-aside.ts';
+export * from './reader/scratch-store.ts';
 export * from './reader/lineage.ts';
 export * from './reader/plan-restore.ts';
 export * from './reader/verify-backup.ts';

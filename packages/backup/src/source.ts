@@ -9,7 +9,7 @@ import { openBackupFile } from './snapshot-file/backup-file.ts';
 import { afterOpening, findEtcdFile, openEtcdFile } from './snapshot-file/etcd-backup.ts';
 import { chooseSnapshot } from './snapshot-file/snapshot-folder.ts';
 
-export { scratchPrefix } from './reader/store-aside.ts';
+export { scratchPrefix } from './reader/scratch-store.ts';
 
 export type SourceLocation =
   /** A snapshot, a folder of snapshots, or a snapshot, database or data directory of etcd. */

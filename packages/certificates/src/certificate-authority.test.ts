@@ -95,13 +95,13 @@ test('a renewed certificate belongs to the same key, and says the same', () => {
   );
 });
 
-test('certificates end no later than that of their authority', () => {
+test('certificates end no later than that of their CA', () => {
   const brief = CertificateAuthority.create(validFor(10));
   const { certificate } = brief.issueClient('alice', validFor(20));
   assert.equal(new X509Certificate(certificate).validTo, new X509Certificate(brief.certificate).validTo);
 });
 
-/** An authority as organizations have them: with an RSA key, and more in its name than a common name. */
+/** A CA as organizations have them: with an RSA key, and more in its name than a common name. */
 function organization(): CertifiedKey {
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const { raw } = new X509Certificate(authority.certificate);
@@ -119,7 +119,7 @@ function organization(): CertifiedKey {
   return { certificate, key: privateKey.export({ type: 'pkcs8', format: 'pem' }) };
 }
 
-test('the authority of an organization can issue and renew, too', () => {
+test('the CA of an organization can issue and renew, too', () => {
   const files = organization();
   const own = new CertificateAuthority(files);
   const parsed = new X509Certificate(files.certificate);
@@ -132,7 +132,7 @@ test('the authority of an organization can issue and renew, too', () => {
   }
 });
 
-test('an authority that has expired issues nothing before it is renewed', () => {
+test('a CA that has expired issues nothing before it is renewed', () => {
   const expired = CertificateAuthority.create(validFor(-1));
   const refusal = { message: 'the certificate of the authority has expired', hint: /certs renew ca/ };
   assert.throws(() => expired.issueClient('alice'), refusal);

@@ -28,7 +28,7 @@ export type MemberIdentity = {
 
 /**
  * Makes certificates for the members and the clients of a cluster. All keys are for ECDSA with the curve P-256.
- * Certificates end no later than that of the authority.
+ * Certificates end no later than that of the CA.
  */
 export class CertificateAuthority {
   readonly certificate: string;
@@ -36,7 +36,7 @@ export class CertificateAuthority {
   readonly #issuer: Issuer;
   readonly #parsed: X509Certificate;
 
-  /** Loads an authority. Throws a CertificateError if its files are damaged, or do not belong together. */
+  /** Loads a CA. Throws a CertificateError if its files are damaged, or do not belong together. */
   constructor({ certificate, key }: CertifiedKey) {
     const parsed = parseCertificate(certificate, 'the certificate of the authority');
     const privateKey = parseKey(key);
@@ -50,7 +50,7 @@ export class CertificateAuthority {
     this.#parsed = parsed;
   }
 
-  /** Makes a new authority. */
+  /** Makes a new CA. */
   static create(valid: ValidTime = validFor(3_650), name = 'Quorate CA'): CertificateAuthority {
     return new CertificateAuthority(selfSigned(name, newKeys().privateKey, valid));
   }
@@ -73,8 +73,8 @@ export class CertificateAuthority {
   }
 
   /**
-   * Extends a certificate of this authority, or that of the authority itself, and returns the new one. Its key and
-   * everything else stay the same. Throws a CertificateError if another authority has made it.
+   * Extends a certificate of this CA, or that of the CA itself, and returns the new one. Its key and
+   * everything else stay the same. Throws a CertificateError if another CA has made it.
    */
   renew(certificate: string, valid: ValidTime = validFor(365)): string {
     const old = parseCertificate(certificate, 'the old certificate');
@@ -106,7 +106,7 @@ export class CertificateAuthority {
       commonName,
       publicKey,
       valid: limited,
-      isAuthority: false,
+      isCa: false,
       purposes,
       alternativeNames,
     };
@@ -131,7 +131,7 @@ export function selfSigned(name: string, privateKey: KeyObject, valid: ValidTime
     commonName: name,
     publicKey,
     valid,
-    isAuthority: true,
+    isCa: true,
     purposes: [],
     alternativeNames: [],
   };

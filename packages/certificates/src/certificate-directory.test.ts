@@ -43,7 +43,7 @@ test('keys are replaced only on request', async (context) => {
   assert.notEqual(await key(), before);
 });
 
-test('the list has the authority first, and what each certificate is for', async (context) => {
+test('the list has the CA first, and what each certificate is for', async (context) => {
   const directory = await open(context);
   await directory.createAuthority();
   await directory.issue([client, member, { kind: 'client', name: 'ada+ops@example.com' }]);
@@ -54,7 +54,7 @@ test('the list has the authority first, and what each certificate is for', async
   );
 });
 
-test('renewal extends a certificate, also that of the authority, and keeps the keys', async (context) => {
+test('renewal extends a certificate, also that of the CA, and keeps the keys', async (context) => {
   const directory = await open(context);
   await directory.createAuthority(validFor(2));
   await directory.issue([client], { valid: validFor(1) });
@@ -72,7 +72,7 @@ test('renewal extends a certificate, also that of the authority, and keeps the k
   );
 });
 
-test('a name cannot leave the directory, or hide the authority', async (context) => {
+test('a name cannot leave the directory, or hide the CA', async (context) => {
   const directory = await open(context);
   await directory.createAuthority();
   for (const name of ['', 'ca', '../n1', '.n1', 'a/b', 'a\nb', 'x'.repeat(65)]) {

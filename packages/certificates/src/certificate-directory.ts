@@ -11,7 +11,7 @@ import {
 } from './certificate-authority.ts';
 import { certificateBlocks, pemBlocks, pemText } from '@quorate/protocol/internal';
 import { CertificateError } from './certificate-error.ts';
-import { always, authoritiesOf, newestOf, secretAuthorityName } from './cluster-secret.ts';
+import { always, casOf, newestOf, secretCaName } from './cluster-secret.ts';
 import { attempt, writeWhole } from './files.ts';
 import { revokedSerialNumbers } from './revoked-serial-numbers.ts';
 import { readSecretFile } from './secret-file.ts';
@@ -35,18 +35,18 @@ export type CertificateEntry = {
   readonly keyFile: string;
 };
 
-const authorityName = 'ca';
+const caName = 'ca';
 
 /**
  * A directory with the certificates of a cluster. For each member and each client it has `NAME.crt` and `NAME.key`, and
- * for the authority `ca.crt` and `ca.key`. All are PEM. Only the owner can read the keys. `NAME.earlier` has the certificates
+ * for the CA `ca.crt` and `ca.key`. All are PEM. Only the owner can read the keys. `NAME.earlier` has the certificates
  * that were replaced, which a revocation must include, and `revoked.crl` is the revocation list.
  */
 export class CertificateDirectory {
   readonly path: string;
   readonly #secretFile: string | undefined;
 
-  /** With the file of a cluster secret, its newest secret is the authority, and the directory has no `ca.key`. */
+  /** With the file of a cluster secret, its newest secret is the CA, and the directory has no `ca.key`. */
   constructor(path: string, secretFile?: string) {
     this.path = path;
     this.#secretFile = secretFile;
@@ -57,21 +57,21 @@ export class CertificateDirectory {
     return join(this.path, 'revoked.crl');
   }
 
-  /** Whether an authority has been made here. */
+  /** Whether a CA has been made here. */
   async hasAuthority(): Promise<boolean> {
-    return exists(this.#certificateFile(authorityName));
+    return exists(this.#certificateFile(caName));
   }
 
-  /** Whether the key of the authority is here, without which certificates can be neither made nor renewed. */
+  /** Whether the key of the CA is here, without which certificates can be neither made nor renewed. */
   async canIssue(): Promise<boolean> {
-    return exists(this.#keyFile(authorityName));
+    return exists(this.#keyFile(caName));
   }
 
-  /** Makes the directory and an authority. Throws a CertificateError if there is one. */
+  /** Makes the directory and a CA. Throws a CertificateError if there is one. */
   async createAuthority(valid?: ValidTime): Promise<void> {
     await this.#create();
-    await this.#refuseExisting([authorityName]);
-    await this.#write(authorityName, CertificateAuthority.create(valid));
+    await this.#refuseExisting([caName]);
+    await this.#write(caName, CertificateAuthority.create(valid));
   }
 
   /**
@@ -87,7 +87,7 @@ export class CertificateDirectory {
     const repeated = names.find((name, position) => names.indexOf(name) < position);
     if (repeated !== undefined) throw new CertificateError(`${repeated} is named twice`);
     if (!overwrite) await this.#refuseExisting(names);
-    const authority = await this.#authority();
+    const authority = await this.#ca();
     const issued = requests.map((request) =>
       request.kind === 'member'
         ? authority.issueMember(request, valid)
@@ -98,14 +98,14 @@ export class CertificateDirectory {
   }
 
   /**
-   * Extends certificates, in this order. Keys stay the same. The name of the authority is `ca`: renew it first, because
+   * Extends certificates, in this order. Keys stay the same. The name of the CA is `ca`: renew it first, because
    * others end no later than it does.
    */
   async renew(names: readonly string[], valid: ValidTime): Promise<void> {
     for (const name of names) {
       const file = this.#certificateFile(checkedName(name, true));
       // Read it each time, because it may have been renewed just now.
-      const authority = await this.#authority();
+      const authority = await this.#ca();
       const renewed = authority.renew(await read(file), valid);
       if (await this.isRevoked(name)) {
         throw new CertificateError(`the certificate of ${name} was revoked`, {
@@ -119,7 +119,7 @@ export class CertificateDirectory {
 
   /** Adds every certificate that these names have had to `revocationFile`. Resolves with the length of that list. */
   async revoke(names: readonly string[]): Promise<number> {
-    const authority = await this.#authority();
+    const authority = await this.#ca();
     const numbers = new Set(await this.#revoked());
     for (const name of names) {
       const current = await read(this.#certificateFile(checkedName(name)));
@@ -137,7 +137,7 @@ export class CertificateDirectory {
     return (await this.#revoked()).has(serialNumberOf(await read(this.#certificateFile(name))));
   }
 
-  /** All certificates: the authority first, then the others by name. */
+  /** All certificates: the CA first, then the others by name. */
   async list(): Promise<readonly CertificateEntry[]> {
     const files = await attempt(`cannot read ${this.path}`, () => readdir(this.path));
     const names = files.filter((file) => file.endsWith('.crt')).map((file) => file.slice(0, -'.crt'.length));
@@ -170,7 +170,7 @@ export class CertificateDirectory {
 
   /** Keeps the certificate that is about to be replaced, because it stays valid. Forgets those that have expired. */
   async #remember(name: string): Promise<void> {
-    if (name === authorityName || (await this.#entry(name)).kind === 'unreadable') return;
+    if (name === caName || (await this.#entry(name)).kind === 'unreadable') return;
     const file = this.#earlierFile(name);
     const [current = ''] = await certificatesIn(this.#certificateFile(name));
     const earlier = (await certificatesIn(file)).filter(
@@ -181,26 +181,26 @@ export class CertificateDirectory {
 
   /** Writes the CAs of the secrets to `ca.crt`. Other CAs stay, for a cluster that moves over from certificate files. */
   async #trustSecrets(secretFile: string): Promise<void> {
-    const file = this.#certificateFile(authorityName);
+    const file = this.#certificateFile(caName);
     const others = (await certificatesIn(file)).filter(
-      (each) => !parseCertificate(each, file).subject.includes(secretAuthorityName),
+      (each) => !parseCertificate(each, file).subject.includes(secretCaName),
     );
     await this.#create();
-    await writeWhole(file, others.join('') + authoritiesOf(readSecretFile(secretFile)), { mode: 0o644 });
+    await writeWhole(file, others.join('') + casOf(readSecretFile(secretFile)), { mode: 0o644 });
   }
 
-  async #authority(): Promise<CertificateAuthority> {
+  async #ca(): Promise<CertificateAuthority> {
     if (this.#secretFile !== undefined) return newestOf(readSecretFile(this.#secretFile)).authority();
-    const certificate = await read(this.#certificateFile(authorityName));
+    const certificate = await read(this.#certificateFile(caName));
     if (
       !(await this.canIssue()) &&
-      parseCertificate(certificate, 'the certificate of the authority').subject.includes(secretAuthorityName)
+      parseCertificate(certificate, 'the certificate of the authority').subject.includes(secretCaName)
     ) {
       throw new CertificateError(`the certificates in ${this.path} come from a cluster secret`, {
         hint: 'Give --cluster-secret-file.',
       });
     }
-    return new CertificateAuthority({ certificate, key: await read(this.#keyFile(authorityName)) });
+    return new CertificateAuthority({ certificate, key: await read(this.#keyFile(caName)) });
   }
 
   async #entry(name: string): Promise<CertificateEntry> {
@@ -233,8 +233,8 @@ export class CertificateDirectory {
 }
 
 /** Names become the names of files. */
-function checkedName(name: string, mayBeAuthority = false): string {
-  if (/^[\w@+][\w@+.-]{0,63}$/.test(name) && (mayBeAuthority || name !== authorityName)) return name;
+function checkedName(name: string, mayBeCa = false): string {
+  if (/^[\w@+][\w@+.-]{0,63}$/.test(name) && (mayBeCa || name !== caName)) return name;
   throw new CertificateError(`not a name for a certificate: ${JSON.stringify(name)}`, {
     hint: 'Use up to 64 letters, digits and the characters _ @ + . - and another name than "ca".',
   });

@@ -16,7 +16,7 @@ import type { ValidTime } from './valid-time.ts';
 export const always: ValidTime = { from: new Date(0), until: new Date('9999-12-31T23:59:59Z') };
 
 /** The name of a secret's CA is this text and the id of the secret. */
-export const secretAuthorityName = 'Quorate cluster secret';
+export const secretCaName = 'Quorate cluster secret';
 
 /** The order of the curve P-256. */
 const curveOrder = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
@@ -61,9 +61,7 @@ export class ClusterSecret {
 
   /** The CA. Its name and its key are always the same, so its certificates are interchangeable. */
   authority(): CertificateAuthority {
-    return new CertificateAuthority(
-      selfSigned(`${secretAuthorityName} ${this.id}`, this.#privateKey, always),
-    );
+    return new CertificateAuthority(selfSigned(`${secretCaName} ${this.id}`, this.#privateKey, always));
   }
 }
 
@@ -101,7 +99,7 @@ export function newestOf([first, second = first]: ClusterSecrets): ClusterSecret
 }
 
 /** The certificates of the CAs, as PEM. */
-export function authoritiesOf(secrets: ClusterSecrets): string {
+export function casOf(secrets: ClusterSecrets): string {
   return secrets.map((secret) => secret.authority().certificate).join('');
 }
 

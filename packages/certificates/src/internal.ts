@@ -1,11 +1,11 @@
 export { CertificateError } from './certificate-error.ts';
 export {
   always,
-  authoritiesOf,
+  casOf,
   ClusterSecret,
   type ClusterSecrets,
   parseSecrets,
-  secretAuthorityName,
+  secretCaName,
 } from './cluster-secret.ts';
 export { secretClientTls } from './secret-client.ts';
 export { createSecretFile, readSecretFile, rotateSecretFile, type RotationStep } from './secret-file.ts';

@@ -43,7 +43,7 @@ function entriesOf(bytes: Buffer): readonly DerValue[] {
   return entries?.tag === sequence ? derValues(entries.content) : [];
 }
 
-/** The serial number is the first field of an entry. Some authorities use negative ones. */
+/** The serial number is the first field of an entry. Some CAs use negative ones. */
 function serialNumberOf(entry: DerValue): bigint {
   const number = contentOf(derValues(contentOf(entry, sequence))[0], integer);
   return BigInt.asIntN(number.length * 8, BigInt(`0x${number.toString('hex')}`));

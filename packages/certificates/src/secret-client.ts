@@ -1,4 +1,4 @@
-import { always, authoritiesOf, type ClusterSecrets } from './cluster-secret.ts';
+import { always, casOf, type ClusterSecrets } from './cluster-secret.ts';
 
 /** The TLS options of a client, as PEM. */
 type ClientTls = { readonly ca: string; readonly cert: string; readonly key: string };
@@ -10,7 +10,7 @@ type ClientTls = { readonly ca: string; readonly cert: string; readonly key: str
 export function secretClientTls(user: string, read: () => ClusterSecrets): ClientTls {
   const issue = (secrets: ClusterSecrets) => ({
     ids: idsOf(secrets),
-    ca: authoritiesOf(secrets),
+    ca: casOf(secrets),
     ...secrets[0].authority().issueClient(user, always),
   });
   let issued = issue(read());

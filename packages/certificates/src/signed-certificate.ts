@@ -38,7 +38,7 @@ const rsaWithSha256 = '1.2.840.113549.1.1.11';
 /** ASN.1's NULL, which the identifier of RSA needs. */
 const noParameters = Uint8Array.of(5, 0).buffer;
 
-/** Who signs. The name and the identifier of the key are exactly those in the certificate of the authority. */
+/** Who signs. The name and the identifier of the key are exactly those in the certificate of the CA. */
 export type Issuer = {
   readonly name: Name;
   readonly keyIdentifier: ArrayBuffer;
@@ -50,13 +50,13 @@ export type Statement = {
   readonly commonName: string;
   readonly publicKey: KeyObject;
   readonly valid: ValidTime;
-  readonly isAuthority: boolean;
+  readonly isCa: boolean;
   /** Purposes as object identifiers, such as `id_kp_serverAuth`. */
   readonly purposes: readonly string[];
   readonly alternativeNames: readonly Partial<GeneralName>[];
 };
 
-/** The authority with this certificate, in DER, and its key. */
+/** The CA with this certificate, in DER, and its key. */
 export function issuerOf(certificate: Uint8Array, privateKey: KeyObject): Issuer {
   const {
     subject,
@@ -71,19 +71,17 @@ export function issuerOf(certificate: Uint8Array, privateKey: KeyObject): Issuer
   return { name: subject, keyIdentifier, privateKey };
 }
 
-/** An authority that has no certificate yet, and signs its own. */
+/** A CA that has no certificate yet, and signs its own. */
 export function newIssuer(name: string, publicKey: KeyObject, privateKey: KeyObject): Issuer {
   return { name: toName(name), keyIdentifier: toArrayBuffer(identifierOf(keyInfo(publicKey))), privateKey };
 }
 
 /** Makes a certificate, and returns it as PEM. */
 export function signCertificate(statement: Statement, issuer: Issuer): string {
-  const { publicKey, valid, isAuthority, purposes, alternativeNames } = statement;
-  const usage = isAuthority
-    ? KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign
-    : KeyUsageFlags.digitalSignature;
+  const { publicKey, valid, isCa, purposes, alternativeNames } = statement;
+  const usage = isCa ? KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign : KeyUsageFlags.digitalSignature;
   const extensions = [
-    extension(id_ce_basicConstraints, new BasicConstraints({ cA: isAuthority }), true),
+    extension(id_ce_basicConstraints, new BasicConstraints({ cA: isCa }), true),
     extension(id_ce_keyUsage, new KeyUsage(usage), true),
     extension(id_ce_subjectKeyIdentifier, new SubjectKeyIdentifier(identifierOf(keyInfo(publicKey)))),
     extension(

@@ -64,7 +64,7 @@ export type QuorateClientOptions = {
   readonly preferLeader?: boolean;
   /**
    * If a member is silent for much longer than recent answers took, send a copy of the request to another one, and avoid
-   * that member. Only requests that are safe to repeat are copied. Default true.
+   * that member. Only requests that are safe to retry are copied. Default true.
    */
   readonly hedging?: boolean;
   /** Opens the connection to an endpoint. Default: over the network. */

@@ -85,7 +85,7 @@ export type { Users } from './administration/users.ts';
 export { Watch, type WatchOptions } from './keys/watch/watch.ts';
 export { type WatchBatch, WatchEvent } from './keys/watch/watch-event.ts';
 export type { HeldLock, HolderOptions, LockedWork } from './coordination/locked-work.ts';
-export type { LiveOptions } from './values/follower.ts';
+export type { LiveOptions } from './values/prefix-mirror.ts';
 export type { Live, LiveState, LiveUpdate } from './values/live.ts';
 export type { TxListOptions, TxValues } from './values/tx-values.ts';
 export type { ValueEntry } from './values/value-entries.ts';

@@ -64,7 +64,7 @@ import { Transaction } from './keys/transaction.ts';
 import { readUsage, type Usage, type UsageOptions } from './administration/usage.ts';
 import { Users } from './administration/users.ts';
 import { Watch, type WatchOptions } from './keys/watch/watch.ts';
-import type { LiveOptions } from './values/follower.ts';
+import type { LiveOptions } from './values/prefix-mirror.ts';
 import { type Live, LiveOpener } from './values/live.ts';
 import type { StandardSchema } from './values/schema.ts';
 import { Values } from './values/values.ts';

@@ -7,7 +7,7 @@ import type { AnswerReceiver } from './apply/command-answer.ts';
 import type { IndexCheckpoint } from './index-checkpoint/checkpoint-metadata.ts';
 import { IndexCheckpointer } from './index-checkpoint/index-checkpointer.ts';
 import { Compactor } from './compaction/compactor.ts';
-import { closeMaxRecords, removalMaxKeys, removalsAfter, tidyMaxRecords } from './compaction/pace.ts';
+import { closeMaxRecords, removalMaxKeys, removalsAfter, cleanupMaxRecords } from './compaction/pace.ts';
 import { RevisionFilter } from './compaction/revision-filter.ts';
 import { stateDigest } from './checksums/digest.ts';
 import type { Engine } from './engine/engine.ts';
@@ -373,7 +373,7 @@ export class Store {
     // Ended sessions and leases free their space with a commit, and under NOSPACE no write brings one about.
     const mayEndAlarm = this.#uncommittedEntries > 0 && this.alarms().length > 0;
     if (this.#mayShrink || (mayRemove && this.isRemoving) || mayEndAlarm) {
-      this.removeCompacted(mayRemove ? tidyMaxRecords : 0);
+      this.removeCompacted(mayRemove ? cleanupMaxRecords : 0);
     }
     if (this.#engine.upkeep !== 'done') return false;
     const isDue = this.#checkpointer.look(this.#map);

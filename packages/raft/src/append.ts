@@ -17,7 +17,7 @@ export function handleAppendRequest(step: Step, message: AppendRequest): void {
   }
   const last = offsetIndex(message.previousIndex, message.entries.length);
   if (last <= state.commit) {
-    // The request is late or repeated. The committed entries equal the leader's, and are durable when the answer is
+    // The request is late or duplicated. The committed entries equal the leader's, and are durable when the answer is
     // sent.
     const known = termAt(state.log, last);
     const sent = message.entries.at(-1)?.term ?? message.previousTerm;

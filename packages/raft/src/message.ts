@@ -104,7 +104,7 @@ export type SnapshotResponse = Envelope & {
 export type TimeoutNow = Envelope & { readonly type: 'timeout-now' };
 
 /**
- * A follower forwards its clients' commands to the leader of `term`. The transport must not repeat this message or the
+ * A follower forwards its clients' commands to the leader of `term`. The transport must not duplicate this message or the
  * refusal, because a command would be applied twice.
  */
 export type ForwardedProposals = Envelope & {

@@ -82,7 +82,7 @@ describe('compaction by age', () => {
       assert.deepEqual(member.compacted, [1501]);
     }));
 
-  test('is repeated soon after a failure', () =>
+  test('is retried soon after a failure', () =>
     compacting({ mode: 'periodic', retentionMs: 10 * minuteMs }, async (member) => {
       member.failure = new ReplicaError('no-leader', 'nobody leads');
       await member.minutes(12);

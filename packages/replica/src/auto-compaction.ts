@@ -67,11 +67,11 @@ export class AutoCompaction {
   #arm(): void {
     this.#timer = this.#options.clock.setTimer(this.#intervalMs, () => {
       this.#arm();
-      this.#look();
+      this.#compactIfDue();
     });
   }
 
-  #look(): void {
+  #compactIfDue(): void {
     const { member } = this.#options;
     const revision = this.#dueRevision();
     this.#note();

@@ -52,7 +52,7 @@ export class MemberData {
   }
 
   /**
-   * Opens everything. Sets a damaged state machine aside and opens an empty one, which is rebuilt from the log and from
+   * Opens everything. Quarantines a damaged state machine and opens an empty one, which is rebuilt from the log and from
    * other members. A damaged log is not repaired (docs/decisions/0011).
    *
    * Rejects with a StorageError, an EngineError, or the error of `identity` or `openStore`. Nothing is open then.
@@ -99,7 +99,7 @@ export class MemberData {
 
   /**
    * Closes everything, even if closing one part fails. `failure` is the error that stopped the member, or null. If the
-   * state machine caused it, it is set aside, and the next start rebuilds it.
+   * state machine caused it, it is quarantined, and the next start rebuilds it.
    */
   async close(failure: unknown): Promise<void> {
     await using closing = new CleanupStack();

@@ -87,7 +87,7 @@ test('requests wait for a leader, and fail at their deadline without one', async
   assert.equal(await cluster.clock.outcome(read), 'no-leader');
 });
 
-test('a refused read is not repeated in a busy loop', { timeout: 300_000 }, async () => {
+test('a refused read is not retried in a busy loop', { timeout: 300_000 }, async () => {
   await using cluster = await ReplicaCluster.start({ members: 3 });
   const { memberId } = (await cluster.awaitLeader()).status();
   const [reader] = cluster.ids.filter((id) => id !== memberId).map((id) => cluster.member(Number(id)));
@@ -138,7 +138,7 @@ test('a read that could not be sent to the leader is sent at the first tick afte
   const { memberId } = (await cluster.awaitLeader()).status();
   const id = cluster.ids.find((other) => other !== memberId) ?? memberId;
   cluster.unconnected.add(id);
-  // A request without an answer is repeated only after 50 ms.
+  // A request without an answer is retried only after 50 ms.
   const read = cluster.member(Number(id)).linearize(call(cluster, 40));
   await cluster.clock.advance(15);
   cluster.unconnected.delete(id);

@@ -60,7 +60,7 @@ export class Replica {
   readonly readTurns: ReadTurns;
   /** Leases, which delete their keys when they end. */
   readonly leases: LeaseService;
-  /** Sessions of clients, in which a repeated write takes effect once. */
+  /** Sessions of clients, in which a retried write takes effect once. */
   readonly sessions: SessionService;
   /** Resolves if the member has stopped because its disk failed or an invariant is broken. Never rejects. */
   readonly failed: Promise<Error>;
@@ -68,7 +68,7 @@ export class Replica {
   readonly fastWrites: FastWrites;
   /** Which commands the log may have. */
   readonly clusterVersion: ClusterVersion;
-  /** Whether the disk hangs, and why the member has given way. */
+  /** Whether the disk hangs, and why the member has handed over leadership. */
   readonly health: HealthReport;
   /** When revisions were the latest. */
   readonly revisionTimes: Pick<RevisionTimes, 'spans'>;

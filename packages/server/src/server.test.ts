@@ -448,7 +448,7 @@ describe('closing', () => {
   });
 });
 
-test('a damaged engine file is set aside, and the log restores its content', async () => {
+test('a damaged engine file is quarantined, and the log restores its content', async () => {
   const directory = await newDirectory();
   const first = await start(alone(directory));
   await put(clientOf(first), 'k', 'v');

@@ -422,7 +422,7 @@ test('of two processes that start on one new directory one succeeds, and the oth
   await successor.close();
 });
 
-test('the log of a member that is set aside survives a power loss at any step, and the directory gets a new owner', async () => {
+test('the log of a member that is quarantined survives a power loss at any step, and the directory gets a new owner', async () => {
   for (let step = 1, isDone = false; !isDone; step += 1) {
     const disk = await usedDisk(3, step);
     const failing = disk.operations + step;

@@ -40,7 +40,7 @@ export type NewDirectory = { readonly logDirectory: string; readonly snapshotDir
  *     log/             the write-ahead log
  *     snapshot/        snapshots of the state machine (see `SnapshotDirectory`)
  *     state/           files of the state machine's engine
- *     durability/      fast writes without a place in the log, in the mode `nilext`
+ *     durability/      fast writes without an index in the log, in the mode `nilext`
  *     *.damaged        damaged files, kept for people and never read
  *     discarded        exists while everything above is being deleted, except damaged files
  *
@@ -199,7 +199,7 @@ export class DataDirectory {
    * Only the first and the latest two of these directories keep their files.
    */
   setAsideState(): Promise<string | null>;
-  /** @deprecated Call it without options. This form can set the snapshots aside too, and resolves to all new paths. */
+  /** @deprecated Call it without options. This form can quarantine the snapshots too, and resolves to all new paths. */
   setAsideState(options: { readonly snapshots: boolean }): Promise<readonly string[]>;
   async setAsideState(options?: { readonly snapshots: boolean }): Promise<string | null | readonly string[]> {
     const state = await setAside(this.#fileSystem, this.path, 'state');
@@ -286,15 +286,15 @@ async function setAside(fileSystem: FileSystem, path: string, part: Part): Promi
     for (const copy of surplusCopies(names.filter((other) => copyNumber(other, base) > 0))) {
       await emptyCopy(fileSystem, `${path}/${copy}`, ownFiles[part]);
     }
-    const aside = nextCopyName(names, base);
-    await fileSystem.rename(directory, `${path}/${aside}`);
+    const quarantineName = nextCopyName(names, base);
+    await fileSystem.rename(directory, `${path}/${quarantineName}`);
     // The new directory must not reach the disk before the old one has its new name.
     await fileSystem.syncDirectory(path);
     await fileSystem.makeDirectory(directory);
     await fileSystem.syncDirectory(path);
-    return `${path}/${aside}`;
+    return `${path}/${quarantineName}`;
   } catch (error) {
-    throw toStorageError(error, 'setting aside damaged data in', path);
+    throw toStorageError(error, 'quarantining damaged data in', path);
   }
 }
 

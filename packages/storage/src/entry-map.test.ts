@@ -22,7 +22,7 @@ test('returns the approximate size of the current entries', () => {
   assert.equal(map.bytes, 0);
 });
 
-test('a place is that of the entry, or of an earlier one in the same segment', () => {
+test('a location is that of the entry, or of an earlier one in the same segment', () => {
   const map = mapOf(25);
   assert.deepEqual(map.place(index(1)), { segment: 1, offset: 0, lastIndex: 10 });
   assert.deepEqual(map.place(index(17)), { segment: 2, offset: 0, lastIndex: 20 });
@@ -30,7 +30,7 @@ test('a place is that of the entry, or of an earlier one in the same segment', (
   assert.throws(() => map.place(index(26)), /no place is known/);
 });
 
-test('a place after an overwrite skips the replaced entries', () => {
+test('a location after an overwrite skips the replaced entries', () => {
   const map = mapOf(8);
   map.truncate(index(4));
   map.append(index(4), term(2), 1, 800, 900);
@@ -42,7 +42,7 @@ test('a place after an overwrite skips the replaced entries', () => {
   ]);
 });
 
-test('one place is kept for each 32 KiB of log', () => {
+test('one location is kept for each 32 KiB of log', () => {
   const map = new EntryMap();
   for (let at = 1; at <= 1000; at += 1) map.append(index(at), term(1), 1, at * 100, at * 100 + 100);
   const offsets = new Set(Array.from({ length: 1000 }, (_, at) => map.place(index(at + 1)).offset));
@@ -69,7 +69,7 @@ test('a removal keeps the terms of the remaining entries, and of the entry befor
   assert.equal(map.termAt(index(9)), 3);
 });
 
-test('the newest entries within a number of bytes start at a known place', () => {
+test('the newest entries within a number of bytes start at a known location', () => {
   const map = mapOf(30);
   assert.equal(map.firstWithin(99), 31);
   assert.equal(map.firstWithin(1000), 21);

@@ -7,7 +7,7 @@ export type TermRun = { readonly term: Term; readonly firstIndex: LogIndex };
 export type ConfigurationEntry = Extract<Entry, { kind: 'configuration' }>;
 
 /** Where to search for an entry: at or after `offset`, before any entry with a greater index. */
-export type EntryPlace = {
+export type EntryLocation = {
   readonly segment: number;
   readonly offset: number;
   /** The last entry that can be found by reading on from `offset`. */
@@ -157,7 +157,7 @@ export class EntryMap {
   }
 
   /** Where to search for an entry that is in the log. */
-  place(index: LogIndex): EntryPlace {
+  place(index: LogIndex): EntryLocation {
     const extent = this.#extents.findLast((candidate) => candidate.firstIndex <= index);
     assert(extent !== undefined && index <= extent.lastIndex, `no place is known for entry ${index}`);
     return {

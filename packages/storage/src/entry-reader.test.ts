@@ -12,10 +12,10 @@ import {
 } from './testing/log-fixture.ts';
 import { Misread, shiftedBy } from './testing/misread.ts';
 
-test('entries that the disk reads from a wrong place are refused', async () => {
+test('entries that the disk reads from a wrong location are refused', async () => {
   const { disk } = await emptyDisk();
   const log = await openLog(disk);
-  // All records have the same size, so that a read from a wrong place finds an intact one.
+  // All records have the same size, so that a read from a wrong location finds an intact one.
   await log.append([entriesWrite(commands(1, 1, 8), hardState(1))]);
   await log.append([entriesWrite(commands(2, 5, 8), hardState(2))]);
   const expected = [...commands(1, 1, 4), ...commands(2, 5, 8)];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Entry, LogIndex, Term } from '@quorate/raft';
-import type { EntryMap, EntryPlace, TermRun } from './entry-map.ts';
+import type { EntryMap, EntryLocation, TermRun } from './entry-map.ts';
 import type { File, FileSystem } from './file-system.ts';
 import { decodeEntry, entryPrefixBytes, entryIndex, entryTerm, isEntry, type RecordView } from './record.ts';
 import { readSegmentHeader, segmentName } from './segment.ts';
@@ -31,7 +31,7 @@ export class EntryReader {
     if (first < firstIndex) {
       throw new StorageError('compacted', `entry ${first} has left the log, which starts at ${firstIndex}`);
     }
-    // The places and terms are looked up now, so that later changes of the log have no effect on this read.
+    // The locations and terms are looked up now, so that later changes of the log have no effect on this read.
     const terms = this.#entries.runsOf(first, last);
     const wanted: Wanted = { next: first, last, terms, run: 0, maxBytes, bytes: 0, entries: [] };
     const reading = this.#readPlaces(this.#places(first, last), wanted);
@@ -55,8 +55,8 @@ export class EntryReader {
     await Promise.allSettled(this.#running);
   }
 
-  #places(first: LogIndex, last: LogIndex): readonly EntryPlace[] {
-    const places: EntryPlace[] = [];
+  #places(first: LogIndex, last: LogIndex): readonly EntryLocation[] {
+    const places: EntryLocation[] = [];
     for (let index = first; index <= last; ) {
       const place = this.#entries.place(index);
       places.push(place);
@@ -65,7 +65,7 @@ export class EntryReader {
     return places;
   }
 
-  async #readPlaces(places: readonly EntryPlace[], wanted: Wanted): Promise<readonly Entry[]> {
+  async #readPlaces(places: readonly EntryLocation[], wanted: Wanted): Promise<readonly Entry[]> {
     for (const place of places) {
       if (wanted.next > wanted.last || (wanted.entries.length > 0 && wanted.bytes >= wanted.maxBytes)) break;
       const path = `${this.#directory}/${segmentName(place.segment)}`;
@@ -93,7 +93,7 @@ type Wanted = {
   readonly entries: Entry[];
 };
 
-async function readPlace(file: File, path: string, place: EntryPlace, wanted: Wanted): Promise<void> {
+async function readPlace(file: File, path: string, place: EntryLocation, wanted: Wanted): Promise<void> {
   const header = await readSegmentHeader(file, path);
   const last = Math.min(wanted.last, place.lastIndex);
   const scan = await scanRecords(
@@ -114,7 +114,7 @@ async function readPlace(file: File, path: string, place: EntryPlace, wanted: Wa
 
 /**
  * Takes a record if it is the next wanted entry, and returns whether more are wanted. An intact record may still be the
- * wrong one: a disk may read from another place, where a later or a replaced entry is.
+ * wrong one: a disk may read from another location, where a later or a replaced entry is.
  */
 function takeEntry(record: RecordView, path: string, wanted: Wanted, last: number): boolean {
   if (!isEntry(record.type) || entryIndex(record) < wanted.next) return true;

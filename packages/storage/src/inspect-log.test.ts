@@ -68,7 +68,7 @@ function indexes(lines: readonly LogLine[]): readonly (number | null)[] {
 }
 
 describe('the lines of a log', () => {
-  test('describe each record and its place', async () => {
+  test('describe each record and its location', async () => {
     const lines = await inspect(await smallLog());
     assert.deepEqual(lines.map(show), [
       'segment - - segment 1, 4096 bytes',

@@ -29,7 +29,7 @@ import type { WriteAheadLog } from './write-ahead-log.ts';
 
 const firstSegment = segmentName(1);
 
-/** The files of a log after some batches, and the place of the last batch. */
+/** The files of a log after some batches, and the location of the last batch. */
 type Story = {
   readonly after: LogFiles;
   readonly lastBatchStart: number;
@@ -296,7 +296,7 @@ describe('a disk that returns the wrong bytes once', () => {
     await assertUnharmed(after, zerosFrom(lastBatchStart), states.at(-1) ?? emptyModel);
   });
 
-  test('never makes recovery overwrite it with records from another place', async () => {
+  test('never makes recovery overwrite it with records from another location', async () => {
     const { disk } = await emptyDisk();
     const log = await openLog(disk);
     let model: LogModel = emptyModel;

@@ -265,7 +265,7 @@ async function openFound(found: FoundSegment, fileSystem: FileSystem): Promise<S
  * disk, and after a crash of the process the last write may not be synced.
  *
  * It writes only the records that recovery found. If the disk returns wrong bytes once, they must not replace the right
- * ones, even if they are intact records from another place.
+ * ones, even if they are intact records from another location.
  */
 async function rewrite(segment: Segment, found: FoundSegment): Promise<void> {
   const { lastBatchStart: from, lastBatchDigest } = found;

@@ -63,13 +63,13 @@ export class SnapshotDirectory {
     return latest === undefined ? null : this.openFile(latest);
   }
 
-  /** Sets aside the newest snapshot, as `setAside` does. Resolves to null if there is none. */
+  /** Quarantines the newest snapshot, as `setAside` does. Resolves to null if there is none. */
   async setAsideLatest(): Promise<string | null> {
     const latest = (await this.list()).at(-1);
     return latest === undefined ? null : this.setAside(latest);
   }
 
-  /** Sets aside all snapshots except one, as `setAside` does. */
+  /** Quarantines all snapshots except one, as `setAside` does. */
   async setAsideOthers({ index, term }: SnapshotName): Promise<void> {
     for (const name of await this.list()) {
       if (name.index !== index || name.term !== term) await this.setAside(name);
@@ -80,16 +80,16 @@ export class SnapshotDirectory {
   async setAside(name: SnapshotName): Promise<string> {
     const from = this.#path(`${stem(name)}${completeSuffix}`);
     const copies = (await this.#names()).filter(isDamagedCopy);
-    const aside = nextCopyName(copies, `${stem(name)}${damagedSuffix}`);
+    const quarantineName = nextCopyName(copies, `${stem(name)}${damagedSuffix}`);
     try {
-      await this.#fileSystem.rename(from, this.#path(aside));
+      await this.#fileSystem.rename(from, this.#path(quarantineName));
       await this.#fileSystem.syncDirectory(this.#directory);
     } catch (error) {
-      throw toStorageError(error, 'setting aside', from);
+      throw toStorageError(error, 'quarantining', from);
     }
     const surplus = surplusCopies(copies);
     if (surplus.length > 0) await this.#remove((other) => surplus.includes(other));
-    return this.#path(aside);
+    return this.#path(quarantineName);
   }
 
   /**

@@ -26,7 +26,7 @@ export type StorageErrorCode =
   | 'closed'
   | 'not-empty';
 
-/** The place and the reason of an error. `offset` is in bytes from the start of `file`. */
+/** The location and the reason of an error. `offset` is in bytes from the start of `file`. */
 type StorageErrorDetail = {
   readonly file?: string;
   readonly offset?: number;
@@ -41,7 +41,7 @@ export class StorageError extends Error {
   readonly code: StorageErrorCode;
   readonly file: string | null;
   readonly offset: number | null;
-  /** The message without place and advice. */
+  /** The message without location and advice. */
   readonly reason: string;
   /** Who has the data directory that is `locked`, such as `process 7`. */
   readonly holder: string | null;

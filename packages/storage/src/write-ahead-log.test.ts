@@ -218,7 +218,7 @@ describe('read', () => {
     ]);
   });
 
-  test('finds every single entry although only some places are kept in memory', async () => {
+  test('finds every single entry although only some locations are kept in memory', async () => {
     const { log } = await newLog({ segmentMaxBytes: 256 * 1024 });
     const entries = commands(1, 1, 700, 300);
     await log.append([entriesWrite(entries, hardState(1))]);

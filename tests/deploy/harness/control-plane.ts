@@ -43,7 +43,7 @@ export type ControlPlaneOptions = {
 export class ControlPlane implements AsyncDisposable {
   /** The directory for files of the test. */
   readonly directory: string;
-  /** The authority of the API server's certificate. */
+  /** The CA of the API server's certificate. */
   readonly authority: string;
   readonly port: number;
   /** The HTTP address of `kubectl proxy`, which has all rights. */

@@ -45,7 +45,7 @@ export class MutualTls implements ClusterSecurity {
     this.environment = { QUORATE_CACERT: tls.ca, QUORATE_CERT: tls.cert, QUORATE_KEY: tls.key };
   }
 
-  /** Makes an authority and the certificate of root in a new directory. */
+  /** Makes a CA and the certificate of root in a new directory. */
   static async create(directory: string): Promise<MutualTls> {
     const certificates = new CertificateDirectory(directory);
     await certificates.createAuthority();

@@ -12,7 +12,7 @@ export class HopelessError extends Error {
 }
 
 /**
- * Repeats `probe` until it resolves, and returns the result. While it rejects, for example by an assertion, it is
+ * Retries `probe` until it resolves, and returns the result. While it rejects, for example by an assertion, it is
  * called again. At the deadline, this function throws an error with the last reason.
  */
 export async function eventually<T>(what: string, probe: () => Promise<T> | T): Promise<T> {
@@ -45,7 +45,7 @@ export async function rejectsWithCode(work: Promise<unknown>, ...codes: readonly
 }
 
 /**
- * Puts a key until that is acknowledged. It repeats a put with an unknown outcome, which the client must not do. Other
+ * Puts a key until that is acknowledged. It retries a put with an unknown outcome, which the client must not do. Other
  * errors are thrown.
  */
 export async function putUntilAcknowledged(client: QuorateClient, key: string, value: string): Promise<void> {

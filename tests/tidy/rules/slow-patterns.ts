@@ -3,7 +3,7 @@ import { startLine, walk } from '../syntax.ts';
 import type { Violation } from '../violation.ts';
 import type { Workspace } from '../workspace.ts';
 
-/** What reads the texts of strangers. */
+/** What reads untrusted input. */
 const exposed = /^packages\/(protocol|grpc|server)\/src\//;
 
 /** A character, an escape or a class that is repeated without a bound, at the start of a pattern or of its groups. */

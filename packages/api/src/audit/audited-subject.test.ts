@@ -46,7 +46,7 @@ test('users, roles, leases and members are named, and passwords never', () => {
   for (const [request, subject] of subjects) assert.deepEqual(subjectOf(request), subject);
 });
 
-test('the result is short, whatever a stranger sends', () => {
+test('the result is short, whatever an unauthenticated caller sends', () => {
   const long = Buffer.alloc(1_000_000, 0xff);
   const items = Array.from({ length: 100_000 }, () => ({ key: long, rangeEnd: long }));
   const text = JSON.stringify(subjectOf({ name: '\n'.repeat(1_000_000), items }));

@@ -135,11 +135,11 @@ for (const [way, logIn] of [
       assert.equal(
         await logIn({ ...home, address: '198.51.100.1' }, 'secret'),
         'wait',
-        'strangers share a limit',
+        'unauthenticated callers share a limit',
       );
     });
 
-    test('one attacker alone does not even disturb a user who comes from a new place', async () => {
+    test('one attacker alone does not even disturb a user who comes from a new address', async () => {
       await guessesIn(600_000, () => attacker);
       assert.equal(await logIn(home, 'secret'), 'right');
     });

@@ -28,7 +28,7 @@ export class IndependentGets {
   }
 
   /**
-   * Passes the steps of the pipeline once for all reads. Those that it answers count as so many calls, and the client repeats the
+   * Passes the steps of the pipeline once for all reads. Those that it answers count as so many calls, and the client retries the
    * others. Returns the encoded response, which has at most `maxBytes` unless it is empty.
    */
   async execute(shared: SharedWork, context: CallContext, maxBytes: number): Promise<Uint8Array> {

@@ -43,7 +43,7 @@ export class LeaderlessStreams {
     const { clock, electionTimeoutMs } = this.#options;
     this.#timer = clock.setTimer(electionTimeoutMs, () => {
       this.#timer = null;
-      this.#look();
+      this.#checkLeader();
       if (this.#open.size > 0) this.#arm();
     });
   }
@@ -54,7 +54,7 @@ export class LeaderlessStreams {
     this.#timeouts = 0;
   }
 
-  #look(): void {
+  #checkLeader(): void {
     const { member } = this.#options;
     this.#timeouts = member.status().leader === null ? this.#timeouts + 1 : 0;
     const isLeaderless = this.#timeouts >= electionTimeoutsMax;

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { EngineError } from '@quorate/kv';
-import { type Scratch, scratchPrefix } from '../reader/store-aside.ts';
+import { type Scratch, scratchPrefix } from '../reader/scratch-store.ts';
 
 /** An engine in a new folder in `parent`. Rejects with an EngineError. */
 export async function openDiskScratch(parent: string = tmpdir()): Promise<Scratch> {

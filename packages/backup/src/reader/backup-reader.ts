@@ -20,7 +20,7 @@ import { stateAtTime } from './legacy/state-at-time.ts';
 import { followLine } from './lineage.ts';
 import { locateTime } from './locate-time.ts';
 import { Replay, type ReplayObserver } from './replay.ts';
-import { StoreAside } from './store-aside.ts';
+import { ScratchStore } from './scratch-store.ts';
 
 /** A state that a backup has. */
 export type Moment = ChainSpan & {
@@ -69,8 +69,8 @@ export class BackupReader {
   /** The revision of a time's moment, within 200 ms. If no mark is that near, as after a restart, it builds the state. */
   async revisionOf(moment: Moment, observer: ReplayObserver): Promise<number> {
     if (moment.isRevisionOld !== true) return moment.point.revision;
-    await using aside = await this.openStore(moment, observer);
-    return aside.store.revision;
+    await using scratchStore = await this.openStore(moment, observer);
+    return scratchStore.store.revision;
   }
 
   async #locateInOlderFormat(
@@ -123,10 +123,10 @@ export class BackupReader {
    * Builds the state of a moment in a scratch engine. The caller closes the result. If a snapshot is damaged,
    * it warns and starts from an older one.
    */
-  async openStore(moment: Moment, observer: ReplayObserver): Promise<StoreAside> {
+  async openStore(moment: Moment, observer: ReplayObserver): Promise<ScratchStore> {
     const { span, point, rest } = moment;
-    const aside = await StoreAside.open(this.source);
-    const replay = new Replay(this.source, span, aside, observer);
+    const scratchStore = await ScratchStore.open(this.source);
+    const replay = new Replay(this.source, span, scratchStore, observer);
     try {
       await installNewest(replay, moment, observer);
       await replay.advance(point);
@@ -134,17 +134,17 @@ export class BackupReader {
         const { segment, revision } = rest;
         const skipped = point.index + 1 - segment.object.firstIndex;
         const isLinked = skipped >= 0 && linkWithin(segment, point.index) === point.link;
-        if (isLinked) await aside.applyThroughRevision(segment.entries.slice(skipped), revision);
-        if (aside.store.revision !== revision) {
+        if (isLinked) await scratchStore.applyThroughRevision(segment.entries.slice(skipped), revision);
+        if (scratchStore.store.revision !== revision) {
           throw new BackupError(
             'damaged',
             `the entries after ${point.index} do not lead to revision ${revision}`,
           );
         }
       }
-      return aside;
+      return scratchStore;
     } catch (error) {
-      await aside.close();
+      await scratchStore.close();
       await throwIfExpired(this, moment.chain, point.index, error);
       throw withAlternative(error, moment, replay.reached);
     }

@@ -11,7 +11,7 @@ import {
 } from '../format/object-name.ts';
 import type { Sealer } from '../format/sealer.ts';
 import { linkAfter, readSegment, type Segment } from '../format/segment.ts';
-import type { ScratchSource } from './store-aside.ts';
+import type { ScratchSource } from './scratch-store.ts';
 
 /** An opened bucket. `signal` ends all work on it. */
 export type BackupSource = ScratchSource & {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { chainPrefix } from '../format/object-name.ts';
 import type { BackupReader, Moment } from './backup-reader.ts';
 import type { ReplayObserver } from './replay.ts';
-import type { StoreAside } from './store-aside.ts';
+import type { ScratchStore } from './scratch-store.ts';
 
 /** The state at a moment of a continuous backup. Nothing is downloaded until its content is read. */
 export class MomentSource implements AsyncDisposable {
@@ -14,7 +14,7 @@ export class MomentSource implements AsyncDisposable {
   /** Depends on the moment, but not on how it was named or from which snapshot it is reached. */
   readonly digest: string;
   readonly #observer: ReplayObserver;
-  #aside: StoreAside | null = null;
+  #scratchStore: ScratchStore | null = null;
 
   constructor(reader: BackupReader, moment: Moment, observer: ReplayObserver) {
     const { chain, point, rest } = moment;
@@ -28,7 +28,7 @@ export class MomentSource implements AsyncDisposable {
   }
 
   async *content(): AsyncGenerator<Uint8Array, void> {
-    const { store } = (this.#aside ??= await this.reader.openStore(this.moment, this.#observer));
+    const { store } = (this.#scratchStore ??= await this.reader.openStore(this.moment, this.#observer));
     const totalBytes = store.sizeInUseBytes;
     const snapshot = store.openSnapshot();
     try {
@@ -44,8 +44,8 @@ export class MomentSource implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const aside = this.#aside;
-    this.#aside = null;
-    await aside?.close();
+    const scratchStore = this.#scratchStore;
+    this.#scratchStore = null;
+    await scratchStore?.close();
   }
 }

@@ -15,7 +15,7 @@ import {
   segmentsBetween,
   snapshotContent,
 } from './chain-reader.ts';
-import type { StoreAside } from './store-aside.ts';
+import type { ScratchStore } from './scratch-store.ts';
 
 export interface ReplayObserver {
   /** `portion` of the step is done, from 0 to 1. */
@@ -24,20 +24,20 @@ export interface ReplayObserver {
   warn(message: string): void;
 }
 
-/** Brings a store aside along a span: it installs a snapshot, and applies the segments after it. */
+/** Replays a range of segments into a scratch store: it installs a snapshot, and applies the segments after it. */
 export class Replay {
   readonly #source: BackupSource;
   readonly #span: Span;
-  readonly #aside: StoreAside;
+  readonly #scratchStore: ScratchStore;
   readonly #observer: ReplayObserver;
   #reached: ChainPoint | null = null;
   /** The segments that `advance` has read. */
   readonly used = new Set<SegmentObject>();
 
-  constructor(source: BackupSource, span: Span, aside: StoreAside, observer: ReplayObserver) {
+  constructor(source: BackupSource, span: Span, scratchStore: ScratchStore, observer: ReplayObserver) {
     this.#source = source;
     this.#span = span;
-    this.#aside = aside;
+    this.#scratchStore = scratchStore;
     this.#observer = observer;
   }
 
@@ -52,7 +52,7 @@ export class Replay {
       this.#observer.progress(bytes / (snapshot.sizeBytes ?? Infinity), 'reading a snapshot'),
     );
     try {
-      await this.#aside.install(content);
+      await this.#scratchStore.install(content);
     } catch (error) {
       throw objectError(snapshot, error);
     }
@@ -87,9 +87,9 @@ export class Replay {
   }
 
   async #apply({ object, entries, marks }: ReadSegment, lastIndex: number): Promise<void> {
-    const { store } = this.#aside;
+    const { store } = this.#scratchStore;
     const offsetAfter = (index: number): number => index + 1 - object.firstIndex;
-    await this.#aside.apply(entries.slice(offsetAfter(store.appliedIndex), offsetAfter(lastIndex)));
+    await this.#scratchStore.apply(entries.slice(offsetAfter(store.appliedIndex), offsetAfter(lastIndex)));
     const recorded = marks.find(({ index }) => index === lastIndex)?.revision ?? store.revision;
     if (recorded === store.revision) return;
     this.#observer.warn(

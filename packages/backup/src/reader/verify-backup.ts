@@ -6,7 +6,7 @@ import type { BackupReader } from './backup-reader.ts';
 import { type BackupSource, fetchSegment, snapshotContent } from './chain-reader.ts';
 import { gapsOf } from './choose-span.ts';
 import { Replay, type ReplayObserver } from './replay.ts';
-import { StoreAside } from './store-aside.ts';
+import { ScratchStore } from './scratch-store.ts';
 
 export type Verification = {
   readonly chain: Chain;
@@ -20,7 +20,7 @@ export type Verification = {
 };
 
 /**
- * Reads every object of a chain, and restores each span aside from its start to its end. What retention removes meanwhile is no
+ * Reads every object of a chain, and restores each span into a scratch store from its start to its end. What retention removes meanwhile is no
  * problem. Rejects if the bucket fails.
  */
 export async function verifyChain(
@@ -124,8 +124,8 @@ class Verifier implements ReplayObserver {
   }
 
   async verify(span: Span): Promise<void> {
-    await using aside = await StoreAside.open(this.#source);
-    const replay = new Replay(this.#source, span, aside, this);
+    await using scratchStore = await ScratchStore.open(this.#source);
+    const replay = new Replay(this.#source, span, scratchStore, this);
     const unread = new Set(span.segments);
     let isWhole = false;
     for (const stop of new Set([...span.snapshots, span.end])) {
@@ -137,7 +137,7 @@ class Verifier implements ReplayObserver {
         if (run !== undefined && replay.reached !== null) run.to = replay.reached.revision;
       }
       if (stop.kind === 'segment') break;
-      const work = isWhole ? () => this.#compare(aside, stop) : () => replay.install(stop);
+      const work = isWhole ? () => this.#compare(scratchStore, stop) : () => replay.install(stop);
       const outcome = await this.#attempt(stop.index, work);
       if (outcome === 'expired') this.expired += 1;
       if (isWhole || outcome !== 'done') continue;
@@ -147,7 +147,7 @@ class Verifier implements ReplayObserver {
     await this.read(unread);
   }
 
-  async #compare({ store }: StoreAside, object: SnapshotObject): Promise<void> {
+  async #compare({ store }: ScratchStore, object: SnapshotObject): Promise<void> {
     const stored = await hashOf(
       snapshotContent(this.#source, object, (bytes) =>
         this.progress(bytes / (object.sizeBytes ?? Infinity), 'comparing with a snapshot'),

@@ -11,14 +11,14 @@ import { freePassedDataEarly } from './serve/heap-tuning.ts';
 export type Transfer = { readonly line: ProgressLine; readonly signal: AbortSignal };
 
 /** The file or directory that is written. Unless `buildsStateThere`, the state of a backup is built in the temporary directory. */
-type Place = string | { readonly name: string; readonly buildsStateThere: boolean };
+type Destination = string | { readonly name: string; readonly buildsStateThere: boolean };
 
 /**
  * Runs work that streams much data into a file or directory, and removes what it has written if it fails.
  * Ctrl-C makes it fail, because a process that just ends would leave that behind.
  */
 export async function transfer<Result>(
-  place: Place,
+  place: Destination,
   context: Context,
   work: (transfer: Transfer) => Promise<Result>,
 ): Promise<Result> {
@@ -36,7 +36,7 @@ export async function transfer<Result>(
 }
 
 /** The errors of the disk advise a member. */
-function reworded(place: Place, cause: unknown): unknown {
+function reworded(place: Destination, cause: unknown): unknown {
   const { name, buildsStateThere } =
     typeof place === 'string' ? { name: place, buildsStateThere: false } : place;
   if (cause instanceof EngineError) {

@@ -117,7 +117,7 @@ export class SelfAdmission {
     return members.find(({ peerUrls }) => peerUrls.some((url) => sameUrl(url, this.#peerUrl)));
   }
 
-  /** Repeats `work` until it succeeds, or resolves with false when the signal is aborted. Reports each new reason. */
+  /** Retries `work` until it succeeds, or resolves with false when the signal is aborted. Reports each new reason. */
   async #persist(problem: string, signal: AbortSignal, work: () => Promise<void>): Promise<boolean> {
     const { logger, retryMs = 1_000 } = this.#options;
     let reported = '';

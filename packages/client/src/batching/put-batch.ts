@@ -92,7 +92,7 @@ export class PutBatch implements Sendable {
   /** The earliest of all puts. */
   deadlineMs = Infinity;
   /** The puts that came behind an unfinished write. No other put ever gets a predecessor. */
-  readonly #followers: BatchedPut[] = [];
+  readonly #successors: BatchedPut[] = [];
   readonly #writer = new BinaryWriter();
   #body: Uint8Array | null = null;
 
@@ -123,7 +123,7 @@ export class PutBatch implements Sendable {
   }
 
   maySend(order: WriteOrder, route: Route): boolean {
-    return this.#followers.every(({ ticket, writeId: id }) =>
+    return this.#successors.every(({ ticket, writeId: id }) =>
       order.maySend(ticket, { route, id, batch: this }),
     );
   }
@@ -148,7 +148,7 @@ export class PutBatch implements Sendable {
     put.valueAt = this.#writer.uint32(batchTags.key).bytes(key).length;
     put.end = this.#writer.uint32(batchTags.value).bytes(value).length;
     this.puts.push(put);
-    if (put.ticket.blocker !== null) this.#followers.push(put);
+    if (put.ticket.blocker !== null) this.#successors.push(put);
     this.deadlineMs = Math.min(this.deadlineMs, put.deadlineMs);
   }
 
@@ -165,7 +165,7 @@ export class PutBatch implements Sendable {
   }
 
   #predecessors(order: WriteOrder): PutManyRequest['predecessors'] {
-    if (this.#followers.length === 0) return undefined;
+    if (this.#successors.length === 0) return undefined;
     // A put with a barrier is in no batch, so each has at most one predecessor.
     const sequences = this.puts.map(({ ticket, writeId }) => order.predecessors(ticket, writeId)?.[0] ?? 0);
     return sequences.some((each) => each !== 0) ? { sequences } : undefined;

@@ -95,7 +95,7 @@ export class RecordBatch implements RecordListener {
       return;
     }
     this.#sentMs = clock.nowMs();
-    const patienceMs = this.#tracker.patience.ms;
+    const patienceMs = this.#tracker.adaptiveTimeout.ms;
     this.lateAtMs = this.#sentMs + patienceMs;
     // The leader needs time, too.
     const waitMs = Math.min(patienceMs, (this.#deadlineMs - this.#sentMs) / 2);
@@ -111,7 +111,7 @@ export class RecordBatch implements RecordListener {
     const hasAll = ({ acknowledged }: RecordResponse): boolean => acknowledged.length === this.#size;
     if (this.#areEnough(this.#answers.filter(hasAll))) {
       this.#isComplete = true;
-      this.#tracker.patience.note(this.#caller.settings.clock.nowMs() - this.#sentMs);
+      this.#tracker.adaptiveTimeout.note(this.#caller.settings.clock.nowMs() - this.#sentMs);
       for (const write of this.#open) this.#complete(write);
     } else if (this.#unanswered === 0 || !this.#answers.every(hasAll)) {
       for (const write of this.#open) this.#judge(write);

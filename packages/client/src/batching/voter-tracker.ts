@@ -5,7 +5,7 @@ import type { EndpointSet, Route } from '../endpoints/endpoint-set.ts';
 import { askOnce } from '../transport/ask-once.ts';
 import type { Connection } from '../transport/connection.ts';
 import { parseEndpoint } from '../transport/endpoint.ts';
-import { Patience } from './patience.ts';
+import { AdaptiveTimeout } from './adaptive-timeout.ts';
 import { RecordStream } from './record-stream.ts';
 
 /** The shortest interval between two questions about the voters. */
@@ -27,7 +27,7 @@ export type Voters = {
  * them, so an idle client asks nothing.
  */
 export class VoterTracker {
-  readonly patience = new Patience();
+  readonly adaptiveTimeout = new AdaptiveTimeout();
   readonly #caller: Caller;
   readonly #settings: Settings;
   readonly #endpoints: EndpointSet;

@@ -1,6 +1,6 @@
 import type { Clock } from '../clock.ts';
 import { QuorateError } from '../quorate-error.ts';
-import { Backlog, type CallEnd } from '../waiting/backlog.ts';
+import { AdmissionQueue, type CallEnd } from '../waiting/admission-queue.ts';
 import type { Deadline } from '../waiting/wait.ts';
 
 const hint =
@@ -15,7 +15,7 @@ export class CallLimiter {
   readonly #callsMax: number;
   readonly #queuedMax: number;
   readonly #clock: Clock;
-  readonly #backlog: Backlog;
+  readonly #admission: AdmissionQueue;
   #limit: number;
   #active = 0;
   /** Set by `close`, and resolved when no call is in flight. */
@@ -30,7 +30,7 @@ export class CallLimiter {
     this.#limit = this.#callsMax = callsMax;
     this.#queuedMax = queuedMax;
     this.#clock = clock;
-    this.#backlog = new Backlog(clock, (): QuorateError => {
+    this.#admission = new AdmissionQueue(clock, (): QuorateError => {
       const message = `the call cannot be sent in time: ${this.#active} calls are in flight before this one, which was not sent`;
       return new QuorateError('deadline-exceeded', message, { hint });
     });
@@ -62,34 +62,34 @@ export class CallLimiter {
       this.#active += 1;
       return null;
     }
-    if (this.#backlog.size >= this.#queuedMax) {
-      const message = `${this.#active} calls are in flight and ${this.#backlog.size} wait`;
+    if (this.#admission.size >= this.#queuedMax) {
+      const message = `${this.#active} calls are in flight and ${this.#admission.size} wait`;
       return Promise.reject(new QuorateError('client-overloaded', message));
     }
-    if (this.#backlog.size === 0) this.#beginRound(0);
+    if (this.#admission.size === 0) this.#beginRound(0);
     return new Promise((resolve) => {
-      const wait = this.#backlog.add(deadline, resolve);
+      const wait = this.#admission.add(deadline, resolve);
       if (signal !== undefined) wait.endWith(signal);
     });
   }
 
   release(end: CallEnd = 'answered'): void {
-    const isAwaited = this.#backlog.size > 0;
-    if (isAwaited) this.#backlog.noteEnd(end, this.#countEnd());
+    const isAwaited = this.#admission.size > 0;
+    if (isAwaited) this.#admission.noteEnd(end, this.#countEnd());
     this.#active -= 1;
     if (isAwaited) this.#admitWaiting();
     if (this.#active === 0) this.#closed?.resolve();
   }
 
-  /** See `Backlog.expectSlowAnswers`. */
+  /** See `AdmissionQueue.expectSlowAnswers`. */
   expectSlowAnswers(): void {
-    this.#backlog.expectSlowAnswers();
+    this.#admission.expectSlowAnswers();
   }
 
   /** Refuses new and queued calls. Resolves when the calls in flight have settled. */
   async close(): Promise<void> {
     this.#closed ??= Promise.withResolvers();
-    this.#backlog.refuseAll(
+    this.#admission.refuseAll(
       () => new QuorateError('client-closed', 'the client was closed while the call was queued'),
     );
     if (this.#active > 0) await this.#closed.promise;
@@ -112,7 +112,7 @@ export class CallLimiter {
   }
 
   #admitWaiting(): void {
-    const backlog = this.#backlog;
+    const backlog = this.#admission;
     if (backlog.size === 0) return;
     const nowMs = this.#clock.nowMs();
     while (this.#active < this.#limit) {

@@ -26,7 +26,7 @@ import { WatchStarts } from './watch-starts.ts';
 import { laneOf } from '../sessions/lanes.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { type Span, writtenKeysOf } from '../sessions/written-keys.ts';
-import type { CallEnd } from '../waiting/backlog.ts';
+import type { CallEnd } from '../waiting/admission-queue.ts';
 
 /** Writes that wait for the end of the iteration, to travel together. */
 export type HeldWrites = { sendIndividually(): void };

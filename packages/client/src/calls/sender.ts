@@ -149,7 +149,7 @@ export class Sender implements LegSender {
   #ask(request: Sendable, route: Route): Promise<UnaryResult> {
     const nowMs = this.settings.clock.nowMs();
     this.discovery.refreshIfDue(nowMs);
-    // In a long queue, a write that went on to another member after half of its time would only take a second place in the
+    // In a long queue, a write that went on to another member after half of its time would only take a second index in the
     // log. The hedger still finds a member that hangs.
     const staysHere = this.window.isBusy && this.hedger !== null && request.kind !== 'read';
     return route.connection.unary(

@@ -1,5 +1,5 @@
 import type { Clock } from '../clock.ts';
-import type { CallEnd } from '../waiting/backlog.ts';
+import type { CallEnd } from '../waiting/admission-queue.ts';
 import type { Deadline } from '../waiting/wait.ts';
 import { CallLimiter } from './call-limiter.ts';
 

@@ -18,7 +18,7 @@ import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
 import { readPages } from '../keys/range-pages.ts';
 import { isCandidate } from './candidates.ts';
 import { awaitEntryTurn } from './entry-turn.ts';
-import { claimKey, sweepStrayKey } from './stray-keys.ts';
+import { claimKey, sweepOrphanedKey } from './orphaned-lock-keys.ts';
 import { inBackground } from '../diagnostics/call-context.ts';
 
 /** The methods of the client that ownership needs. */
@@ -399,7 +399,7 @@ export class Ownership {
         if (error instanceof QuorateError && error.outcome === 'unknown') {
           this.#mayHaveEntered = true;
           if (!this.#ownsLease)
-            void inBackground('lock', () => sweepStrayKey(this.#caller, this.lease, this.#wholeKey));
+            void inBackground('lock', () => sweepOrphanedKey(this.#caller, this.lease, this.#wholeKey));
         }
         if (!(error instanceof QuorateError && error.code === 'unknown-outcome')) throw error;
       }

@@ -18,7 +18,7 @@ export interface TracedRequest {
   tracedCalls(): readonly TracedCall[];
 }
 
-type Place = { readonly endpoint: { readonly address: string } };
+type RequestTarget = { readonly endpoint: { readonly address: string } };
 
 const tooFewVoters: TracedError = Object.freeze({
   name: 'QuorateError',
@@ -27,7 +27,12 @@ const tooFewVoters: TracedError = Object.freeze({
   message: 'too few voters have acknowledged the write',
 });
 
-export function publishRetry(request: TracedRequest, at: Place, cause: QuorateError, pauseMs: number): void {
+export function publishRetry(
+  request: TracedRequest,
+  at: RequestTarget,
+  cause: QuorateError,
+  pauseMs: number,
+): void {
   if (!retries.hasSubscribers) return;
   const [calls, error] = [request.tracedCalls(), toTracedError(cause)];
   retries.publish({ calls, endpoint: at.endpoint.address, error, pauseMs } satisfies RetryMessage);
@@ -40,16 +45,16 @@ export function publishRetryAtLeader(request: TracedRequest): void {
   retries.publish({ calls, endpoint: null, error: tooFewVoters, pauseMs: 0 } satisfies RetryMessage);
 }
 
-export function publishHedge(request: TracedRequest, from: Place, to: Place): void {
+export function publishHedge(request: TracedRequest, from: RequestTarget, to: RequestTarget): void {
   publishMove(hedges, request, from, to);
 }
 
 /** Notices when a client's requests take another connection than before. */
 export class EndpointTrail {
-  #last: Place | null = null;
+  #last: RequestTarget | null = null;
 
   /** Requests for one given endpoint, and those that take the members in turn, say nothing about the client's choice. */
-  note(request: TracedRequest & { readonly to: unknown }, place: Place): void {
+  note(request: TracedRequest & { readonly to: unknown }, place: RequestTarget): void {
     if (place === this.#last || request.to !== 'leader') return;
     const last = this.#last;
     this.#last = place;
@@ -57,7 +62,7 @@ export class EndpointTrail {
   }
 }
 
-function publishMove(moves: Channel, request: TracedRequest, from: Place, to: Place): void {
+function publishMove(moves: Channel, request: TracedRequest, from: RequestTarget, to: RequestTarget): void {
   if (!moves.hasSubscribers) return;
   const calls = request.tracedCalls();
   moves.publish({ calls, from: from.endpoint.address, to: to.endpoint.address } satisfies EndpointMessage);

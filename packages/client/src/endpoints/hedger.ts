@@ -32,7 +32,7 @@ const sameRouteLegsMax = 3;
 /**
  * Sends a copy of an overdue request to another member, which is called hedging.
  *
- * A member that is late may be ill, or the whole cluster may be overloaded or without a leader. So only one of its overdue
+ * A member that is late may be unhealthy, or the whole cluster may be overloaded or without a leader. So only one of its overdue
  * requests is copied at a time, as a trial, and a budget limits the trials. If the copy is answered while the member
  * answers nothing, its silence is proven, and all its overdue requests are copied.
  *

@@ -1,7 +1,7 @@
 import { type Clock, defer } from '../clock.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
 import type { Credentials } from '../transport/connection.ts';
-import { Backlog, type CallEnd } from '../waiting/backlog.ts';
+import { AdmissionQueue, type CallEnd } from '../waiting/admission-queue.ts';
 import type { Deadline, Settle, Wait } from '../waiting/wait.ts';
 import type { WriteId } from './client-session.ts';
 import { type Departure, isBefore, mayFollowChecked, mayFollowInLane, predecessorsOf } from './following.ts';
@@ -187,7 +187,7 @@ export class WriteOrder {
     // The writes that wait for each other share a backlog. One between them may not wait yet, as while its value is validated.
     let blocker = ticket.blocker ?? ticket;
     if (blocker.backlog === null && blocker.blocker?.backlog) blocker = blocker.blocker;
-    ticket.backlog ??= blocker.backlog ??= new Backlog(this.#settings.clock, () => this.#lateError());
+    ticket.backlog ??= blocker.backlog ??= new AdmissionQueue(this.#settings.clock, () => this.#lateError());
     return (ticket.wait = ticket.backlog.add(deadline, settle));
   }
 

@@ -1,4 +1,4 @@
-import type { Backlog } from '../waiting/backlog.ts';
+import type { AdmissionQueue } from '../waiting/admission-queue.ts';
 import type { Wait } from '../waiting/wait.ts';
 import type { WriteId } from './client-session.ts';
 import { covers, coversRange, hashOf, type Span } from './written-keys.ts';
@@ -71,7 +71,7 @@ export class WriteTicket {
   lane: string | null = null;
 
   state: WriteState = 'unsent';
-  /** Its id, place and iteration of the event loop when it was last batched or sent. */
+  /** Its id, sequence number and iteration of the event loop when it was last batched or sent. */
   id: WriteId | null = null;
   route: Destination | null = null;
   batch: object | null = null;
@@ -88,7 +88,7 @@ export class WriteTicket {
   readsFirst = false;
 
   /** The queue in which it waits or has waited, and when its latest wait ended. */
-  backlog: Backlog | null = null;
+  backlog: AdmissionQueue | null = null;
   wait: Wait | null = null;
   releasedMs = 0;
   /** When the window let it pass. */

@@ -75,7 +75,7 @@ export class TransactionRun {
   async run<Result>(work: (attempt: Attempt) => Result | Promise<Result>): Promise<Result> {
     let isFinished = false;
     try {
-      const result = await this.#repeat(work);
+      const result = await this.#runWithRetries(work);
       isFinished = true;
       return result;
     } finally {
@@ -84,7 +84,7 @@ export class TransactionRun {
     }
   }
 
-  async #repeat<Result>(work: (attempt: Attempt) => Result | Promise<Result>): Promise<Result> {
+  async #runWithRetries<Result>(work: (attempt: Attempt) => Result | Promise<Result>): Promise<Result> {
     const { sender, settings } = this.#caller;
     const name = this.#update?.entry.names[0];
     // A single attempt waits for no turn.

@@ -46,7 +46,7 @@ const silentEnds: Readonly<Record<ConnectionStage, ConnectionProblem>> = {
 };
 
 const unknownHost: ConnectionProblem = { reason: 'its host name cannot be resolved', code: 'unavailable' };
-const unknownAuthority: ConnectionProblem = {
+const unknownCa: ConnectionProblem = {
   reason: 'its certificate is from an authority that is not trusted',
   code: 'unknown-authority',
 };
@@ -57,12 +57,12 @@ const problems: ReadonlyMap<string, ConnectionProblem> = new Map([
   ['EPIPE', lost],
   ['ENOTFOUND', unknownHost],
   ['EAI_AGAIN', unknownHost],
-  ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', unknownAuthority],
-  ['UNABLE_TO_GET_ISSUER_CERT', unknownAuthority],
-  ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', unknownAuthority],
-  ['SELF_SIGNED_CERT_IN_CHAIN', unknownAuthority],
-  ['DEPTH_ZERO_SELF_SIGNED_CERT', unknownAuthority],
-  ['CERT_SIGNATURE_FAILURE', unknownAuthority],
+  ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', unknownCa],
+  ['UNABLE_TO_GET_ISSUER_CERT', unknownCa],
+  ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', unknownCa],
+  ['SELF_SIGNED_CERT_IN_CHAIN', unknownCa],
+  ['DEPTH_ZERO_SELF_SIGNED_CERT', unknownCa],
+  ['CERT_SIGNATURE_FAILURE', unknownCa],
   ['CERT_HAS_EXPIRED', { reason: 'its certificate has expired', code: 'certificate-expired' }],
   ['CERT_NOT_YET_VALID', { reason: 'its certificate is not valid yet', code: 'certificate-expired' }],
   [

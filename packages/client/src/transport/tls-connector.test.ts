@@ -15,7 +15,7 @@ import { QuorateClient } from '../quorate-client.ts';
 import { serveByTls } from '../testing/serve-by-tls.ts';
 
 const authority = CertificateAuthority.create();
-const stranger = CertificateAuthority.create();
+const outsider = CertificateAuthority.create();
 const local = { name: 'n1', peerUrl: 'https://127.0.0.1:2380' };
 const member = authority.issueMember(local);
 const user = authority.issueClient('alice');
@@ -48,7 +48,7 @@ test('a client and a member know each other by their certificates', async (conte
 
 test('a member that cannot prove who it is is refused, and the error says why', async (context) => {
   const cases: [string, CertifiedKey, QuorateClientOptions['tls']][] = [
-    ['unknown-authority', stranger.issueMember(local), { ca }],
+    ['unknown-authority', outsider.issueMember(local), { ca }],
     ['unknown-authority', member, undefined],
     ['certificate-expired', authority.issueMember(local, past), { ca }],
     ['wrong-server-name', authority.issueMember({ ...local, peerUrl: 'https://10.0.0.1:2380' }), { ca }],
@@ -73,7 +73,7 @@ test('the name in the certificate may differ from the host, or not matter', asyn
 
 test('a member that wants a certificate of its clients says so', async (context) => {
   const { endpoint } = await serveByTls(context, member, { ca, requestCert: true, rejectUnauthorized: true });
-  const { certificate: cert, key } = stranger.issueClient('alice');
+  const { certificate: cert, key } = outsider.issueClient('alice');
   for (const tls of [{ ca }, { ca, cert, key }]) {
     const client = connect(context, { endpoints: endpoint, tls });
     await assert.rejects(client.get('a'), { code: 'certificate-required' });
@@ -154,7 +154,7 @@ test('files mean the same however an editor saves them', async (context) => {
       return join(directory, name);
     };
     const tls = {
-      ca: await save('ca.crt', stranger.certificate, ca),
+      ca: await save('ca.crt', outsider.certificate, ca),
       cert: await save('user.crt', user.certificate),
       key: await save('user.key', user.key),
     };
@@ -163,7 +163,7 @@ test('files mean the same however an editor saves them', async (context) => {
 });
 
 test('a damaged CA is reported, and does not hide those after it', () => {
-  const damaged = stranger.certificate.replace(/\n.{8}/, '\n');
+  const damaged = outsider.certificate.replace(/\n.{8}/, '\n');
   assert.throws(() => new QuorateClient({ endpoints: 'a:1', tls: { ca: damaged + ca } }), {
     code: 'invalid-argument',
     message: /the certificate in line 1 is damaged/,
@@ -198,7 +198,7 @@ test('certificates and keys may be bytes and arrays, as in Node.js', async (cont
   });
   for (const tls of [
     { ca: Buffer.from(ca), cert, key },
-    { ca: [stranger.certificate, new TextEncoder().encode(ca)], cert: [cert], key: [key] },
+    { ca: [outsider.certificate, new TextEncoder().encode(ca)], cert: [cert], key: [key] },
     { ca, cert, key: [{ pem, passphrase }] },
   ]) {
     assert.equal(await connect(context, { endpoints: endpoint, tls }).get('a'), null);

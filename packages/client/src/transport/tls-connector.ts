@@ -35,7 +35,7 @@ type Part = { readonly pem: string | Uint8Array; readonly passphrase?: string | 
  * A client takes `TlsOptions<PemSource>`, which also allows a `Buffer` and an array.
  */
 export type TlsOptions<Source extends PemSource = string> = {
-  /** The authorities whose certificates are accepted. Default: those that Node.js knows. */
+  /** The CAs whose certificates are accepted. Default: those that Node.js knows. */
   readonly ca?: Source;
   /** The certificate of the client, if the members want one. It needs `key`. */
   readonly cert?: Source;
@@ -101,7 +101,7 @@ export class TlsConnector {
   #load(): SecureContext {
     const { ca, cert, key } = this.#options;
     const material = {
-      ...(isGiven(ca) && { ca: oneOrAll(partsOf('ca', ca).map(readAuthorities)) }),
+      ...(isGiven(ca) && { ca: oneOrAll(partsOf('ca', ca).map(readCas)) }),
       ...(isGiven(cert) && { cert: oneOrAll(partsOf('cert', cert).map(readChain)) }),
       ...(isGiven(key) && { key: oneOrAll(partsOf('key', key).map(readKey)) }),
     };
@@ -152,7 +152,7 @@ function readKey({ pem, passphrase }: Part): string | { pem: string; passphrase:
 }
 
 /** Parses each certificate, because OpenSSL stops at a damaged one without an error. */
-function readAuthorities({ pem: source }: Part): string {
+function readCas({ pem: source }: Part): string {
   const title = 'the certificate of the authority';
   const { X509Certificate } = process.getBuiltinModule('node:crypto');
   const blocks = certificateBlocks(read(title, source));

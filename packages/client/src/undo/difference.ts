@@ -1,7 +1,7 @@
 import { jobsPrefix } from '../jobs/job-records.ts';
 import type { ChangeList } from './change-list.ts';
 import type { Entry, Pair } from './entries.ts';
-import { isLock, type PastLeases } from './past-leases.ts';
+import { isLock, type TargetLeases } from './target-leases.ts';
 
 /** What happens to a key. `skip`: its lease has ended or it is a lock, so it does not come back. */
 export type Action = 'create' | 'update' | 'delete' | 'skip';
@@ -56,9 +56,9 @@ const shownValueBytes = 256;
 /** The leases of so many keys are looked up at the same time. */
 const group = { keysMax: 128, bytes: 4 * 1024 * 1024 };
 
-/** Adds to `changes` the writes that turn the present into the past, and describes them. */
+/** Adds to `changes` the writes that turn the present into the target state, and describes them. */
 export async function findDifference(
-  pastLeases: PastLeases,
+  targetLeases: TargetLeases,
   pairs: AsyncIterable<Pair>,
   changes: ChangeList,
   { limit, makePermanent, newTtlSeconds, includesJobs }: DifferenceOptions,
@@ -70,7 +70,7 @@ export async function findDifference(
   const jobs = { left: 0, written: 0 };
   const shown: Shown[] = [];
   for await (const differing of groupsThatDiffer(pairs)) {
-    const fates = await pastLeases.fatesOf(differing.flatMap(({ past }) => past ?? []));
+    const fates = await targetLeases.fatesOf(differing.flatMap(({ past }) => past ?? []));
     for (const { key, past, present } of differing) {
       const isJob = isOfJob(past) || isOfJob(present);
       if (isJob && !includesJobs) {

@@ -4,12 +4,12 @@ import { codeOf } from '@quorate/protocol/internal/realms';
 import { type Change, ChangeList, type Changes, decodeChanges } from './change-list.ts';
 import type { Difference, WriteRules } from './difference.ts';
 import { type Disk, type DiskFile, frameHeaderBytes, readFrame, readFrames, writeFrame } from './frames.ts';
-import type { PastDescription } from './past.ts';
+import type { TargetDescription } from './target-state.ts';
 import { UndoError } from './undo-error.ts';
 
 /** What a later run must know of an undo, besides its changes. */
 export type PlanHeader = {
-  readonly past: PastDescription;
+  readonly past: TargetDescription;
   /** The time as the user wrote it. */
   readonly askedText: string | null;
   readonly rules: WriteRules;

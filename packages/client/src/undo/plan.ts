@@ -2,8 +2,8 @@ import type { ChangeList } from './change-list.ts';
 import { type Difference, type DifferenceOptions, findDifference } from './difference.ts';
 import { type Cluster, entriesOf, hasCode, type Pair, pagesAt, pairsOf, revisionOf } from './entries.ts';
 import type { KeptPlan, UndoJournal } from './journal.ts';
-import type { Past, PastDescription, PastSource } from './past.ts';
-import { PastLeases } from './past-leases.ts';
+import type { TargetState, TargetDescription, TargetStateSource } from './target-state.ts';
+import { TargetLeases } from './target-leases.ts';
 import { UndoError } from './undo-error.ts';
 
 export type UndoRequest = DifferenceOptions & {
@@ -20,7 +20,7 @@ export type OnProgress = (step: 'compared' | 'checked' | 'wrote', keys: number, 
 
 /** What an undo would do. */
 export type Preview = {
-  readonly past: PastDescription;
+  readonly past: TargetDescription;
   readonly presentRevision: number;
   readonly difference: Difference;
 };
@@ -34,7 +34,7 @@ export async function makePlan(
   cluster: Cluster,
   journal: UndoJournal,
   request: UndoRequest,
-  source: PastSource,
+  source: TargetStateSource,
   onProgress: OnProgress,
 ): Promise<{ preview: Preview; changes: ChangeList }> {
   for (let attempt = 1; ; attempt += 1) {
@@ -50,7 +50,7 @@ export async function makePlan(
 
 async function compare(
   cluster: Cluster,
-  past: Past,
+  past: TargetState,
   request: UndoRequest,
   changes: ChangeList,
   onProgress: OnProgress,
@@ -70,7 +70,7 @@ async function compare(
       yield pair;
     }
   }
-  const difference = await findDifference(new PastLeases(cluster, past), pairs(), changes, request);
+  const difference = await findDifference(new TargetLeases(cluster, past), pairs(), changes, request);
   return { past: past.description, presentRevision: revision, difference };
 }
 

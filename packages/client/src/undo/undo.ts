@@ -2,7 +2,7 @@ import { ChangeList, type Changes } from './change-list.ts';
 import { ChangeWriter, type WriteLog } from './change-writer.ts';
 import { type Cluster, revisionOf } from './entries.ts';
 import type { KeptPlan, UndoJournal } from './journal.ts';
-import { type PastSource, pastInHistory } from './past.ts';
+import { type TargetStateSource, pastInHistory } from './target-state.ts';
 import { findPlans, makePlan, type OnProgress, type Preview, type UndoRequest } from './plan.ts';
 
 type Parts = {
@@ -39,7 +39,7 @@ export class Undo implements AsyncDisposable {
     cluster: Cluster,
     journal: UndoJournal,
     request: UndoRequest,
-    source: PastSource,
+    source: TargetStateSource,
     onProgress = ignore,
   ): Promise<Undo> {
     const { resumed, reverted } = await findPlans(cluster, journal, request);

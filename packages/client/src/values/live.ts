@@ -5,8 +5,8 @@ import type { KeyValue } from '../keys/key-value.ts';
 import { printAs } from '../keys/printing.ts';
 import { noOptions, OptionNames } from '../options/option-names.ts';
 import type { QuorateError } from '../quorate-error.ts';
-import { Backlog } from './backlog.ts';
-import { Follower, type FollowingClient, type LiveOptions, type Source } from './follower.ts';
+import { StepBuffer } from './step-buffer.ts';
+import { PrefixMirror, type MirrorClient, type LiveOptions, type Source } from './prefix-mirror.ts';
 import { checkText, nameAfter } from './key-names.ts';
 import { Mirror, type Step } from './mirror.ts';
 
@@ -75,17 +75,17 @@ const liveOptions = new OptionNames<LiveOptions>(
 
 /** Opens the live values and maps of a client. `surplus` is the argument behind the options. */
 export class LiveOpener<Value> {
-  readonly #client: FollowingClient;
+  readonly #client: MirrorClient;
   readonly #caller: Caller;
   readonly #decode: Source<Value>['decode'];
 
-  constructor(client: FollowingClient, caller: Caller, decode: Source<Value>['decode']) {
+  constructor(client: MirrorClient, caller: Caller, decode: Source<Value>['decode']) {
     this.#client = client;
     this.#caller = caller;
     this.#decode = decode;
   }
 
-  static ofEntries(client: FollowingClient, caller: Caller): LiveOpener<KeyValue> {
+  static ofEntries(client: MirrorClient, caller: Caller): LiveOpener<KeyValue> {
     return new LiveOpener(client, caller, (value) => ({ value, error: null }));
   }
 
@@ -98,11 +98,11 @@ export class LiveOpener<Value> {
     liveOptions.check('live', options, surplus);
     const bytes = new Uint8Array(toBytes(key));
     const name = decodeText(bytes).slice(prefix.length);
-    const follower = await this.#follow({ range: { key: bytes }, nameOf: () => name }, options);
+    const prefixMirror = await this.#follow({ range: { key: bytes }, nameOf: () => name }, options);
     // There is no last good value yet, and undefined would say that the key does not exist.
-    const error = follower.mirror.errors.get(name);
-    if (error === undefined) return toLive(follower, (values) => values.get(name));
-    await follower.close();
+    const error = prefixMirror.mirror.errors.get(name);
+    if (error === undefined) return toLive(prefixMirror, (values) => values.get(name));
+    await prefixMirror.close();
     throw error;
   }
 
@@ -113,22 +113,30 @@ export class LiveOpener<Value> {
   ): Promise<Live<ReadonlyMap<string, Value>>> {
     liveOptions.check('liveMap', options, surplus);
     const range = { prefix: checkText('the prefix given to liveMap()', prefix) };
-    const follower = await this.#follow({ range, nameOf: (key) => nameAfter(prefix, key) }, options);
-    return toLive(follower, (values) => values);
+    const prefixMirror = await this.#follow({ range, nameOf: (key) => nameAfter(prefix, key) }, options);
+    return toLive(prefixMirror, (values) => values);
   }
 
-  async #follow(keys: Omit<Source<Value>, 'decode'>, options: LiveOptions): Promise<Follower<Value>> {
-    const follower = new Follower(this.#client, this.#caller, { ...keys, decode: this.#decode }, options);
-    await follower.start();
-    return follower;
+  async #follow(keys: Omit<Source<Value>, 'decode'>, options: LiveOptions): Promise<PrefixMirror<Value>> {
+    const prefixMirror = new PrefixMirror(
+      this.#client,
+      this.#caller,
+      { ...keys, decode: this.#decode },
+      options,
+    );
+    await prefixMirror.start();
+    return prefixMirror;
   }
 }
 
 type Select<Value, Current> = (values: ReadonlyMap<string, Value>) => Current;
 
-function toLive<Value, Current>(follower: Follower<Value>, select: Select<Value, Current>): Live<Current> {
-  const { mirror } = follower;
-  const close = async (): Promise<void> => follower.close();
+function toLive<Value, Current>(
+  prefixMirror: PrefixMirror<Value>,
+  select: Select<Value, Current>,
+): Live<Current> {
+  const { mirror } = prefixMirror;
+  const close = async (): Promise<void> => prefixMirror.close();
   const live: Live<Current> = {
     get current() {
       return select(mirror.values);
@@ -147,15 +155,15 @@ function toLive<Value, Current>(follower: Follower<Value>, select: Select<Value,
     },
     latest() {
       noOptions.check('latest', arguments[0], arguments[1]);
-      return updatesOf(follower, select, (backlog) => backlog.takeAll());
+      return updatesOf(prefixMirror, select, (buffer) => buffer.takeAll());
     },
     async waitForRevision(revision, options = {}) {
       callOptions.check('waitForRevision', options, arguments[2]);
-      await follower.waitForRevision(revision, options);
+      await prefixMirror.waitForRevision(revision, options);
     },
     close,
     [Symbol.asyncDispose]: close,
-    [Symbol.asyncIterator]: () => updatesOf(follower, select, (backlog) => backlog.take()),
+    [Symbol.asyncIterator]: () => updatesOf(prefixMirror, select, (buffer) => buffer.take()),
   };
   printAs(live, 'Live', ({ current, revision, isInTouch, outage, errors }) => ({
     current,
@@ -168,19 +176,19 @@ function toLive<Value, Current>(follower: Follower<Value>, select: Select<Value,
 }
 
 async function* updatesOf<Value, Current>(
-  follower: Follower<Value>,
+  prefixMirror: PrefixMirror<Value>,
   select: Select<Value, Current>,
-  take: (backlog: Backlog<Value>) => Step<Value> | null,
+  take: (buffer: StepBuffer<Value>) => Step<Value> | null,
 ): AsyncGenerator<LiveUpdate<Current>, void, undefined> {
   const own = new Mirror<Value>();
-  const backlog = new Backlog<Value>();
-  follower.listeners.add(backlog);
+  const buffer = new StepBuffer<Value>();
+  prefixMirror.listeners.add(buffer);
   try {
-    while (!follower.isEnded) {
-      const step = backlog.mustCatchUp ? own.stepTo(follower.mirror) : take(backlog);
-      backlog.mustCatchUp = false;
+    while (!prefixMirror.isEnded) {
+      const step = buffer.mustCatchUp ? own.stepTo(prefixMirror.mirror) : take(buffer);
+      buffer.mustCatchUp = false;
       if (step === null) {
-        await backlog.news();
+        await buffer.news();
         continue;
       }
       own.apply(step);
@@ -189,6 +197,6 @@ async function* updatesOf<Value, Current>(
       yield { current: select(own.values), revision, changed, isInTouch: outage === null, outage, errors };
     }
   } finally {
-    follower.listeners.delete(backlog);
+    prefixMirror.listeners.delete(buffer);
   }
 }

@@ -21,7 +21,7 @@ import { QuorateError, withSubject } from '../quorate-error.ts';
 import type { Attempt } from '../transact/attempt.ts';
 import { attemptsMaxOf, TransactionRun } from '../transact/transaction-run.ts';
 import { attemptOf, type Tx } from '../transact/tx.ts';
-import type { FollowingClient, LiveOptions } from './follower.ts';
+import type { MirrorClient, LiveOptions } from './prefix-mirror.ts';
 import { checkText, keyAfter, nameAfter } from './key-names.ts';
 import { insteadOfRange, type Live, LiveOpener } from './live.ts';
 import { JsonCodec, type StandardSchema, valueOf } from './schema.ts';
@@ -32,7 +32,7 @@ import { asProgram } from '../diagnostics/call-context.ts';
 import { withJson } from '../with-json.ts';
 
 /** The methods of the client that a view needs. */
-type ValuesClient = FollowingClient & {
+type ValuesClient = MirrorClient & {
   get(key: Bytes, options: ReadOptions & CallOptions): Promise<KeyValue | null>;
   put(key: Bytes, value: Bytes, options: ValuePutOptions): Promise<PutResult>;
   delete(key: Bytes, options: CallOptions): Promise<DeleteResult>;

@@ -106,7 +106,7 @@ export class Api {
       throw new ApiError('another cluster answers at this address; reload the page to use it', unavailable);
     const { path, timeoutMs, quietMaxMs } = method;
     const { target, isBalanced } = this.#connection;
-    const mayRepeat = onlyReads(method) && attempt < attemptsMax;
+    const mayRetry = onlyReads(method) && attempt < attemptsMax;
     const timeout = timeoutMs === undefined ? [] : [AbortSignal.timeout(timeoutMs)];
     const dropped = new AbortController();
     const sent = fetch(`${target.root}v3/${path}`, {
@@ -125,15 +125,15 @@ export class Api {
         ...timeout,
       ]),
     });
-    const limitMs = mayRepeat ? repeatAfterMs : balancedMaxMs;
+    const limitMs = mayRetry ? repeatAfterMs : balancedMaxMs;
     // Browsers do not say why a request has failed.
     const response = await this.#within(sent, limitMs, () => dropped.abort()).catch(() => null);
-    if (response !== null && !isUnserved(response, isBalanced && mayRepeat)) return response;
+    if (response !== null && !isUnserved(response, isBalanced && mayRetry)) return response;
     dropped.abort();
     const error = unreachable(target, method, signal);
     await this.#connection.check();
     const mayReachOther = target.left.aborted || (this.isBalanced && this.#connection.silentSinceMs === null);
-    if (!mayRepeat || !mayReachOther) throw error;
+    if (!mayRetry || !mayReachOther) throw error;
     return this.#post(method, request, token, signal, attempt + 1);
   }
 

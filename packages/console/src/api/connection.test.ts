@@ -43,7 +43,7 @@ test('a transaction that is declared to only read goes on, too', async (context)
   assert.deepEqual(calls, ['m1/v3/kv/txn', 'm3/v3/kv/txn']);
 });
 
-test('a write of unknown outcome is not repeated', async (context) => {
+test('a write of unknown outcome is not retried', async (context) => {
   const { api, calls } = await openPage(context, 'm1');
   await assert.rejects(api.call(method('kv/txn'), {}), /m1 does not answer; a change may or may not/);
   assert.deepEqual(calls, ['m1/v3/kv/txn']);

@@ -17,7 +17,7 @@ test('only one style sheet says what a class looks like', () => {
   assert(names.includes('button'));
   // The console has one style sheet in the end. Begin a selector with the class of the page to change a shared class there.
   assert.deepEqual(
-    names.filter((name, place) => names.indexOf(name) !== place),
+    names.filter((name, index) => names.indexOf(name) !== index),
     [],
   );
 });

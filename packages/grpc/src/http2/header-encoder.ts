@@ -21,7 +21,7 @@ type Named = {
  * fields are sent as they are.
  */
 export class HeaderEncoder {
-  /** What this connection has added to the table; places count from 1 in the order in which fields came. */
+  /** What this connection has added to the table; indexes count from 1 in the order in which fields came. */
   #added = new Map<string, Named>();
   #addedCount = 0;
   #freeBytes = tableMaxBytes;

@@ -43,7 +43,7 @@ test('a body that is shorter than announced never ends well', async () => {
   const { client, exchange } = await begin('0f0d0139');
   client.send(frameType.data, frameFlag.endStream, 1, Buffer.alloc(8));
   await assert.rejects(buffer(exchange.body));
-  assert.equal(await client.farewell(), errorCode.protocolError);
+  assert.equal(await client.goAwayCode(), errorCode.protocolError);
 });
 
 test('an unread response is dropped: at once without memory, and otherwise after some sweeps', async () => {

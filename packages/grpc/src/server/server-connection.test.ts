@@ -56,7 +56,7 @@ for (const [what, frames] of Object.entries(floods)) {
       client.write(Buffer.concat(parts));
       await client.read();
     }
-    assert.equal(await client.farewell(), calm);
+    assert.equal(await client.goAwayCode(), calm);
   });
 }
 
@@ -64,12 +64,12 @@ test('headers without an end, or with too much in them, end the connection (CVE-
   const endless = RawClient.greeting();
   endless.send(frameType.headers, 0, 1, Buffer.alloc(16_384));
   for (let each = 0; each < 5; each += 1) endless.send(frameType.continuation, 0, 1, Buffer.alloc(16_384));
-  assert.equal(await endless.farewell(), calm);
+  assert.equal(await endless.goAwayCode(), calm);
   const bomb = RawClient.greeting();
   // A field of 4,000 bytes that goes into the table, and then twenty times from there (CVE-2016-6581).
   const field = Buffer.concat([Buffer.from('4001617fa11e', 'hex'), Buffer.alloc(4_000, 'a')]);
   bomb.send(frameType.headers, endHeaders, 1, Buffer.concat([field, Buffer.alloc(20, 0xbe)]));
-  assert.equal(await bomb.farewell(), calm);
+  assert.equal(await bomb.goAwayCode(), calm);
 });
 
 test('a client that asks and reads nothing loses its connection', async () => {
@@ -101,7 +101,7 @@ test('calls beyond the limit are refused, and say so; they were not looked at', 
   assert.equal(client.calls.length, 2);
 });
 
-test('a request that is begun and not finished gives way after some time', async () => {
+test('a request that is begun and not finished is dropped after some time', async () => {
   const client = RawClient.greeting();
   client.write(request(1));
   client.send(frameType.data, 0, 1, frameMessage(Buffer.alloc(100)).subarray(0, 50));

@@ -33,7 +33,7 @@ export function hostileFrames(right: fc.Arbitrary<SentFrame>): fc.Arbitrary<Buff
       const bytes = Buffer.concat(
         frames.map(({ type, flags, streamId, payload }) => frameBytes(type, flags, streamId, payload)),
       );
-      for (const [place, value] of changed) bytes[Math.floor(place * bytes.length)] = value;
+      for (const [index, value] of changed) bytes[Math.floor(index * bytes.length)] = value;
       return bytes;
     });
 }

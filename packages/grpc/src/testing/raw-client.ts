@@ -85,7 +85,7 @@ export class RawClient extends RawPeer implements CallHandler {
   }
 
   /** The error code with which the server ends the connection. */
-  async farewell(): Promise<number | undefined> {
+  async goAwayCode(): Promise<number | undefined> {
     await this.until(() => this.isClosed);
     return this.received(frameType.goAway).at(-1)?.payload.readUInt32BE(4);
   }

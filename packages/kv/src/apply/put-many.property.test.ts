@@ -134,7 +134,7 @@ test('put-many takes no more puts than there is room for answers', () => {
     for (let sequence = 1; sequence <= filled; sequence += 1) {
       driver.apply({ $case: 'txn', txn }, { session, sequence, firstIncomplete: 1, nonce: 5 });
     }
-    const sequences = Array.from({ length: 600 }, (_, place) => filled + 1 + place);
+    const sequences = Array.from({ length: 600 }, (_, index) => filled + 1 + index);
     const keys = sequences.map(() => bytes('b'));
     return apply(driver, { session, firstIncomplete: 1, keys, values: keys, sequences, nonces: sequences });
   });

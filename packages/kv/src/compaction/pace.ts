@@ -1,7 +1,7 @@
 /** The most keys that compaction may visit in one call, unless it may remove more records. */
 export const removalMaxKeys = 2048;
 /** The most records that one call of `Store.tidy` removes. */
-export const tidyMaxRecords = 512;
+export const cleanupMaxRecords = 512;
 /** The same for `close`, so that a program that runs only for a moment makes progress, too. */
 export const closeMaxRecords = 8192;
 

@@ -1,6 +1,6 @@
 import type { Engine } from '../engine/engine.ts';
 import type { KeyIndex } from '../index/key-index.ts';
-import { tidyMaxRecords } from './pace.ts';
+import { cleanupMaxRecords } from './pace.ts';
 
 /** So many neighbouring positions form a group, within which the order does not matter. */
 const groupPositions = 1024;
@@ -10,9 +10,9 @@ const groupsMax = 2 ** 15;
 /** The most versions of one key, which are collected without a pause. */
 const keyMaxVersions = 2 ** 15;
 /** The engine reads ahead more records than are removed in a tick. */
-const aheadMaxRecords = 6 * tidyMaxRecords;
+const aheadMaxRecords = 6 * cleanupMaxRecords;
 
-/** Each version is one number: its row times `groupPositions`, plus its place in the group. */
+/** Each version is one number: its row times `groupPositions`, plus its index in the group. */
 type Groups = Map<number, number[]>;
 type Version = { readonly row: number; readonly position: number };
 
@@ -71,13 +71,13 @@ export class RemovalQueue {
     for (; this.#asked < this.#taken; this.#asked += 1) this.#toRead.next();
     this.#read = Math.max(this.#read, this.#taken);
     while (this.#asked < Math.min(this.#size, this.#taken + aheadMaxRecords)) {
-      const length = Math.min(tidyMaxRecords, this.#size - this.#asked);
+      const length = Math.min(cleanupMaxRecords, this.#size - this.#asked);
       const positions = Array.from({ length }, () => (this.#toRead.next().value as Version).position);
       const asked = (this.#asked += length);
       const note = (): number => (this.#read = Math.max(this.#read, asked));
       void (engine.readAhead?.(positions, 0)?.then(note) ?? note());
     }
-    return this.#read >= Math.min(this.#size, this.#taken + tidyMaxRecords);
+    return this.#read >= Math.min(this.#size, this.#taken + cleanupMaxRecords);
   }
 
   get #isComplete(): boolean {

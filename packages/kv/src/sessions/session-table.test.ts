@@ -64,7 +64,7 @@ test('a session that ends under the alarm NOSPACE frees its space without anothe
     assert.ok(freedBytes > 40_000, `${freedBytes} bytes are freed`);
   }));
 
-describe('a write that is repeated', () => {
+describe('a write that is retried', () => {
   test('is executed once and gets its first answer, also after other writes', () => {
     const driver = withSession();
     driver.put('a', 'old');

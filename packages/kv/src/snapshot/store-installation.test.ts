@@ -13,7 +13,7 @@ import { batchOf } from '../testing/engine-batches.ts';
 import { asSource, chunksOf, noPause } from '../testing/snapshot-source.ts';
 import { bytes, StoreDriver } from '../testing/store-driver.ts';
 
-/** A store with some facts and many records, and its snapshot. */
+/** A store with some metadata entries and many records, and its snapshot. */
 function source(): { readonly chunks: readonly Uint8Array[]; readonly digest: string } {
   const driver = new StoreDriver();
   for (let key = 0; key < 600; key++) driver.put(`new${key}`, 'x'.repeat(300));
@@ -253,7 +253,7 @@ describe('installing a snapshot', () => {
     assert.deepEqual(reopened.keys('\x00', '\x00'), ['a']);
   });
 
-  test('stores facts that this release does not know', async () => {
+  test('stores metadata entries that this release does not know', async () => {
     const engine = new MemoryEngine();
     const { store } = target(engine);
     await store.sync();

@@ -306,7 +306,7 @@ const sessionChange: fc.Arbitrary<CommandBody> = fc.oneof(
   },
 );
 
-/** A command, its place in a client's session, and its user, if it has them. */
+/** A command, its sequence number in a client session, and its user, if it has them. */
 export type HistoryCommand = {
   readonly body: CommandBody;
   readonly session: SessionStamp | undefined;

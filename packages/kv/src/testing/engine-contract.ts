@@ -156,7 +156,7 @@ function commitTests(withEngine: WithEngine): void {
       assert.deepEqual(engine.read(1)?.header ?? shared, Uint8Array.of(1));
     }));
 
-  test('replaces facts by their name', () =>
+  test('replaces metadata entries by their name', () =>
     withEngine((engine) => {
       engine.commit(batchOf(1, 0, { facts: [fact('a', 1), fact('b'), fact('member/1', 0, 255)] }));
       engine.commit(batchOf(1, 0, { facts: [fact('a', 2, 3)] }));
@@ -164,7 +164,7 @@ function commitTests(withEngine: WithEngine): void {
       assert.deepEqual(facts, { a: [2, 3], b: [], 'member/1': [0, 255] });
     }));
 
-  test('removes facts by their name, and ignores missing ones', () =>
+  test('removes metadata entries by their name, and ignores missing ones', () =>
     withEngine((engine) => {
       engine.commit(batchOf(1, 0, { facts: [fact('a', 1), fact('b', 2)] }));
       engine.commit(batchOf(1, 0, { facts: [fact('c', 3)], removedFacts: ['a', 'z'] }));
@@ -245,7 +245,7 @@ function commitTests(withEngine: WithEngine): void {
       assert.ok(engine.size().inUseBytes < 500_000);
     }));
 
-  test('syncs without adding a fact', () =>
+  test('syncs without adding a metadata entry', () =>
     withEngine(async (engine) => {
       engine.commit(batchOf(1, 3));
       await engine.sync();

@@ -55,7 +55,7 @@ export class StoreDriver {
     return this.apply(body);
   }
 
-  /** Applies a command without validation. `session` is its place in a client's session, and `author` its user. */
+  /** Applies a command without validation. `session` is its sequence number in a client session, and `author` its user. */
   apply(body: CommandBody, session?: SessionStamp, author?: Author): CommandResponse {
     this.#lastIndex += 1;
     const requestId = { member: 1n, sequence: this.#lastIndex };

@@ -75,7 +75,7 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
 );
 
 /** The events that one watcher has received. */
-type Follower = {
+type Recipient = {
   readonly watcher: Watcher;
   /** The first revision that it may receive. */
   readonly start: number;
@@ -95,8 +95,8 @@ type Told = {
 class Run {
   readonly #driver: StoreDriver;
   readonly #streams: WatchStream[];
-  readonly #followers: Map<bigint, Follower>[] = [new Map(), new Map()];
-  readonly #all: Follower[] = [];
+  readonly #recipients: Map<bigint, Recipient>[] = [new Map(), new Map()];
+  readonly #all: Recipient[] = [];
   /** The real changes, from a comparison of the store's content before and after each revision. */
   readonly #past: Told[] = [];
 
@@ -146,8 +146,8 @@ class Run {
       for (const [index] of this.#streams.entries()) while (this.#take(index));
     } while (this.#driver.store.feedWatchers() || this.#streams.some(({ isEmpty }) => !isEmpty));
     const { revision } = this.#driver.store;
-    for (const follower of this.#all) {
-      this.#compare(follower, follower.isOver ? follower.seen : revision);
+    for (const recipient of this.#all) {
+      this.#compare(recipient, recipient.isOver ? recipient.seen : revision);
     }
   }
 
@@ -183,19 +183,19 @@ class Run {
   #take(index: number): boolean {
     const notice = this.#streams[index]?.take() ?? null;
     if (notice === null) return false;
-    this.#hear(this.#followers[index] as Map<bigint, Follower>, notice);
+    this.#hear(this.#recipients[index] as Map<bigint, Recipient>, notice);
     return true;
   }
 
-  #hear(followers: Map<bigint, Follower>, notice: WatchNotice): void {
+  #hear(recipients: Map<bigint, Recipient>, notice: WatchNotice): void {
     switch (notice.type) {
       case 'created': {
         const { watcher } = notice;
-        assert.ok(!followers.has(watcher.id), 'an id is in use once at a time');
+        assert.ok(!recipients.has(watcher.id), 'an id is in use once at a time');
         const start = watcher.startRevision === 0 ? notice.revision + 1 : watcher.startRevision;
-        const follower = { watcher, start, told: [], seen: start - 1, isOver: false };
-        followers.set(watcher.id, follower);
-        this.#all.push(follower);
+        const recipient = { watcher, start, told: [], seen: start - 1, isOver: false };
+        recipients.set(watcher.id, recipient);
+        this.#all.push(recipient);
         return;
       }
       case 'refused':
@@ -203,51 +203,51 @@ class Run {
       case 'login-ended':
         return;
       case 'events':
-        this.#hearEvents(followers.get(notice.watcher.id), notice.events, notice.revision);
+        this.#hearEvents(recipients.get(notice.watcher.id), notice.events, notice.revision);
         return;
       case 'progress':
-        for (const follower of followers.values()) {
-          if (notice.watcher !== null && notice.watcher !== follower.watcher) continue;
+        for (const recipient of recipients.values()) {
+          if (notice.watcher !== null && notice.watcher !== recipient.watcher) continue;
           assert.ok(
-            notice.revision >= follower.watcher.startRevision,
+            notice.revision >= recipient.watcher.startRevision,
             'there is no progress before the start',
           );
-          this.#sees(follower, notice.revision);
+          this.#sees(recipient, notice.revision);
         }
         return;
       case 'cancelled':
       case 'compacted': {
-        const follower = followers.get(notice.watcher.id);
-        assert.ok(follower !== undefined, 'only who was created ends');
+        const recipient = recipients.get(notice.watcher.id);
+        assert.ok(recipient !== undefined, 'only who was created ends');
         if (notice.type === 'compacted') {
-          assert.ok(follower.seen + 1 < notice.compactedRevision, 'what could be told is told');
+          assert.ok(recipient.seen + 1 < notice.compactedRevision, 'what could be told is told');
         }
-        follower.isOver = true;
-        followers.delete(notice.watcher.id);
+        recipient.isOver = true;
+        recipients.delete(notice.watcher.id);
         return;
       }
     }
   }
 
-  #hearEvents(follower: Follower | undefined, events: readonly Event[], revision: number): void {
-    assert.ok(follower !== undefined, 'events come to who was created');
+  #hearEvents(recipient: Recipient | undefined, events: readonly Event[], revision: number): void {
+    assert.ok(recipient !== undefined, 'events come to who was created');
     for (const { type, kv, prevKv } of events) {
-      assert.ok(kv !== undefined && kv.modRevision > follower.seen, 'what was told comes no more');
-      assert.ok(kv.modRevision >= (follower.told.at(-1)?.revision ?? 0), 'what came first is told first');
+      assert.ok(kv !== undefined && kv.modRevision > recipient.seen, 'what was told comes no more');
+      assert.ok(kv.modRevision >= (recipient.told.at(-1)?.revision ?? 0), 'what came first is told first');
       const what = type === 0 ? `put ${text(kv.value)}` : 'delete';
       const previous = describe(prevKv);
-      follower.told.push({ revision: kv.modRevision, key: text(kv.key), what, previous });
+      recipient.told.push({ revision: kv.modRevision, key: text(kv.key), what, previous });
     }
-    this.#sees(follower, revision);
+    this.#sees(recipient, revision);
   }
 
   /** Checks that all changes up to `revision` were received. */
-  #sees(follower: Follower, revision: number): void {
-    follower.seen = Math.max(follower.seen, revision);
-    this.#compare(follower, revision);
+  #sees(recipient: Recipient, revision: number): void {
+    recipient.seen = Math.max(recipient.seen, revision);
+    this.#compare(recipient, revision);
   }
 
-  #compare({ watcher, start, told }: Follower, until: number): void {
+  #compare({ watcher, start, told }: Recipient, until: number): void {
     const expected = this.#past
       .filter(({ revision }) => revision >= start && revision <= until)
       .filter(({ key: name }) => isIn(name, watcher.range))

@@ -69,11 +69,11 @@ export function actionText(action: Action): string {
     case 'cut':
       return `cut the link between n${action.between[0]} and n${action.between[1]}`;
     case 'mend':
-      return `mend the link between n${action.between[0]} and n${action.between[1]}`;
+      return `heal the link between n${action.between[0]} and n${action.between[1]}`;
     case 'partition':
       return `split the network: ${action.groups.map((group) => list(group)).join(' | ')}`;
     case 'mend-all':
-      return 'mend all links';
+      return 'heal all links';
     case 'lose':
       return 'lose a message';
     case 'delay':

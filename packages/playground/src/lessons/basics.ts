@@ -157,8 +157,8 @@ export const partition: Lesson = {
       until: (simulation) => hasCommitted(simulation, leaderOf(simulation), 'y=2'),
     },
     {
-      text: 'y=2 is committed, at the same index at which the small side has x=1. Both cannot stay. Mend the network, and see which one does.',
-      button: 'Mend the network',
+      text: 'y=2 is committed, at the same index at which the small side has x=1. Both cannot stay. Heal the network, and see which one does.',
+      button: 'Heal the network',
       actions: () => [{ type: 'mend-all' }],
       until: (simulation) =>
         isCalm(simulation) && !holds(simulation, 1, 'x=1') && hasCommitted(simulation, 1, 'y=2'),

@@ -65,7 +65,7 @@ const cutOff = (simulation: Simulation): readonly Action[] => {
   return [{ type: 'partition', groups: [[alone], others] }];
 };
 
-const mendAll = (): readonly Action[] => [{ type: 'mend-all' }];
+const healAll = (): readonly Action[] => [{ type: 'mend-all' }];
 
 export const disturbance: Lesson = {
   name: 'disturbance',
@@ -81,9 +81,9 @@ export const disturbance: Lesson = {
       pace: 3,
     },
     {
-      text: 'Nobody hears its campaigns, but each one has raised its term. The other two work as before. Now the links are mended.',
-      button: 'Mend the links',
-      actions: mendAll,
+      text: 'Nobody hears its campaigns, but each one has raised its term. The other two work as before. Now the links are healed.',
+      button: 'Heal the links',
+      actions: healAll,
       until: (simulation) => leaderOf(simulation) === 0,
     },
     {
@@ -110,9 +110,9 @@ export const preVote: Lesson = {
       pace: 3,
     },
     {
-      text: 'It asks whether the others would vote for it. Nobody answers, so it asks again and again, but it enters no new term. Now the links are mended.',
-      button: 'Mend the links',
-      actions: mendAll,
+      text: 'It asks whether the others would vote for it. Nobody answers, so it asks again and again, but it enters no new term. Now the links are healed.',
+      button: 'Heal the links',
+      actions: healAll,
       until: isCalm,
     },
   ],

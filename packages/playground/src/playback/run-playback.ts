@@ -1,4 +1,4 @@
-import type { Course } from '../lessons/course.ts';
+import type { LessonProgress } from '../lessons/lesson-progress.ts';
 import type { Picture } from '../picture/picture.ts';
 import { drawSimulation } from '../picture/run-picture.ts';
 import type { Action } from '../simulation/action.ts';
@@ -9,13 +9,13 @@ import type { Playback } from './playback.ts';
 /** Plays a run, with or without a lesson around it. */
 export class RunPlayback implements Playback {
   readonly run: Run;
-  readonly course: Course | null;
+  readonly progress: LessonProgress | null;
   /** Simulated time is whole milliseconds. The rest waits here. */
   #restMs = 0;
 
-  constructor(run: Run, course: Course | null = null) {
+  constructor(run: Run, progress: LessonProgress | null = null) {
     this.run = run;
-    this.course = course;
+    this.progress = progress;
   }
 
   get nowMs(): number {
@@ -39,7 +39,7 @@ export class RunPlayback implements Playback {
   }
 
   advance(ms: number): boolean {
-    const pace = this.course?.isStepBegun === true ? (this.course.step?.pace ?? 1) : 1;
+    const pace = this.progress?.isStepBegun === true ? (this.progress.step?.pace ?? 1) : 1;
     this.#restMs += ms * pace;
     const wholeMs = Math.floor(this.#restMs);
     this.#restMs -= wholeMs;
@@ -60,16 +60,16 @@ export class RunPlayback implements Playback {
   }
 
   act(action: Action): void {
-    if (this.course === null) {
+    if (this.progress === null) {
       this.run.act(action);
     } else {
-      this.course.act(action);
+      this.progress.act(action);
     }
   }
 
   #advance(untilMs: number, isEnough: () => boolean): boolean {
-    if (this.course !== null) {
-      return this.course.advance(untilMs, isEnough);
+    if (this.progress !== null) {
+      return this.progress.advance(untilMs, isEnough);
     }
     this.run.advance(untilMs, isEnough);
     return false;

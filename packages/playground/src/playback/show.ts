@@ -1,4 +1,4 @@
-import { Course } from '../lessons/course.ts';
+import { LessonProgress } from '../lessons/lesson-progress.ts';
 import { lessons } from '../lessons/lessons.ts';
 import { Run } from '../simulation/run.ts';
 import { fromQuery, type Scenario, toQuery } from '../simulation/scenario.ts';
@@ -12,7 +12,7 @@ export type Stories = ReadonlyMap<string, string>;
 /** What the page shows. The address of the page says it, so that people can share it. */
 export type Show =
   | { readonly kind: 'free'; readonly scenario: Scenario; readonly playback: RunPlayback }
-  | { readonly kind: 'lesson'; readonly course: Course; readonly playback: RunPlayback }
+  | { readonly kind: 'lesson'; readonly progress: LessonProgress; readonly playback: RunPlayback }
   | { readonly kind: 'story'; readonly name: string; readonly playback: StoryPlayback };
 
 export function openFreePlay(scenario: Scenario): Show {
@@ -25,8 +25,8 @@ export function openLesson(name: string): Show | null {
   if (lesson === undefined) {
     return null;
   }
-  const course = new Course(lesson);
-  return { kind: 'lesson', course, playback: new RunPlayback(course.run, course) };
+  const progress = new LessonProgress(lesson);
+  return { kind: 'lesson', progress, playback: new RunPlayback(progress.run, progress) };
 }
 
 /** Opens a story, or returns null if there is none with this name. */
@@ -61,7 +61,7 @@ export function addressOf(show: Show): string {
     case 'free':
       return `?${toQuery(show.scenario)}`;
     case 'lesson':
-      return `?lesson=${show.course.lesson.name}`;
+      return `?lesson=${show.progress.lesson.name}`;
     case 'story':
       return `?story=${show.name}`;
   }

@@ -144,17 +144,17 @@ function Guide({ show, player, onOpen }: StageProps): JSX.Element {
         <ScenarioForm scenario={show.scenario} onChange={(scenario) => onOpen(openFreePlay(scenario))} />
       );
     case 'lesson': {
-      const { course } = show;
-      const next = lessons[lessons.indexOf(course.lesson) + 1];
+      const { progress } = show;
+      const next = lessons[lessons.indexOf(progress.lesson) + 1];
       return (
         <LessonCard
-          course={course}
+          progress={progress}
           isPlaying={player.isPlaying}
           onBegin={() => {
-            course.begin();
+            progress.begin();
             player.play();
           }}
-          onAgain={() => onOpen(openLesson(course.lesson.name))}
+          onAgain={() => onOpen(openLesson(progress.lesson.name))}
           onNext={next === undefined ? null : () => onOpen(openLesson(next.name))}
         />
       );

@@ -15,7 +15,7 @@ type ChooserProps = {
 export function Chooser({ show, stories, onLesson, onStory, onFreePlay }: ChooserProps): JSX.Element {
   const value =
     show.kind === 'lesson'
-      ? `lesson ${show.course.lesson.name}`
+      ? `lesson ${show.progress.lesson.name}`
       : show.kind === 'story'
         ? `story ${show.name}`
         : 'free';

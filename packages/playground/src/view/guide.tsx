@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import type { Course } from '../lessons/course.ts';
+import type { LessonProgress } from '../lessons/lesson-progress.ts';
 import type { StoryPlayback } from '../playback/story-playback.ts';
 import type { Passage } from '../stories/telling.ts';
 
 type LessonProps = {
-  readonly course: Course;
+  readonly progress: LessonProgress;
   readonly isPlaying: boolean;
   readonly onBegin: () => void;
   readonly onAgain: () => void;
@@ -14,8 +14,8 @@ type LessonProps = {
 };
 
 /** What a lesson says about the picture, and the button that goes on. */
-export function LessonCard({ course, isPlaying, onBegin, onAgain, onNext }: LessonProps): JSX.Element {
-  const { lesson, position, step, isStepBegun } = course;
+export function LessonCard({ progress, isPlaying, onBegin, onAgain, onNext }: LessonProps): JSX.Element {
+  const { lesson, position, step, isStepBegun } = progress;
   return (
     <section class="panel guide" aria-label="Lesson">
       <p class="quiet">

@@ -183,7 +183,7 @@ function Links({
           key={other.number}
           type="button"
           aria-pressed={!isCut(other.number)}
-          title={isCut(other.number) ? 'Mend this link' : 'Cut this link'}
+          title={isCut(other.number) ? 'Heal this link' : 'Cut this link'}
           onClick={() => act({ type: isCut(other.number) ? 'mend' : 'cut', between: [number, other.number] })}
         >
           n{other.number}

@@ -5,7 +5,7 @@ import type { Picture } from '../picture/picture.ts';
 import type { Action } from '../simulation/action.ts';
 import { membersMax } from '../simulation/scenario.ts';
 
-type Place = 'voter' | 'learner' | 'none';
+type MemberRole = 'voter' | 'learner' | 'none';
 
 /** Chooses a new configuration. More than one new voter leads through a joint configuration. */
 export function MembersForm({
@@ -15,14 +15,14 @@ export function MembersForm({
   readonly picture: Picture;
   readonly act: (action: Action) => void;
 }): JSX.Element {
-  const [changes, setChanges] = useState<ReadonlyMap<number, Place>>(new Map());
+  const [changes, setChanges] = useState<ReadonlyMap<number, MemberRole>>(new Map());
   const { configuration } = picture;
   const numbers = Array.from({ length: membersMax }, (_, position) => position + 1);
-  const currentPlace = (number: number): Place => {
+  const currentPlace = (number: number): MemberRole => {
     const isVoter = configuration.voters.map(Number).includes(number);
     return isVoter ? 'voter' : membersOf(configuration).map(Number).includes(number) ? 'learner' : 'none';
   };
-  const placeOf = (number: number): Place => changes.get(number) ?? currentPlace(number);
+  const placeOf = (number: number): MemberRole => changes.get(number) ?? currentPlace(number);
   const propose = (event: Event): void => {
     event.preventDefault();
     act({
@@ -47,7 +47,7 @@ export function MembersForm({
             <select
               value={placeOf(number)}
               onChange={(event) =>
-                setChanges(new Map(changes).set(number, event.currentTarget.value as Place))
+                setChanges(new Map(changes).set(number, event.currentTarget.value as MemberRole))
               }
             >
               <option value="voter">voter</option>

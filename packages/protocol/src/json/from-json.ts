@@ -14,8 +14,8 @@ const bounds = {
   uint64: [0n, 2n ** 64n - 1n],
 } as const;
 
-/** The place of a value. It is converted to a path such as `compare[0].target` only for an error. */
-type Place = { readonly within: Place | null; readonly name: string | number; readonly depth: number };
+/** The location of a value. It is converted to a path such as `compare[0].target` only for an error. */
+type JsonPath = { readonly within: JsonPath | null; readonly name: string | number; readonly depth: number };
 
 /**
  * Converts JSON to a message, by the JSON mapping of proto3. Fields may have their names in the .proto file or the same
@@ -29,7 +29,7 @@ export function fromJson(typeName: string, json: JsonValue): unknown {
   return messageOf(typeName, json ?? {}, { within: null, name: '', depth: 0 });
 }
 
-function messageOf(typeName: string, json: JsonValue, place: Place): Record<string, unknown> {
+function messageOf(typeName: string, json: JsonValue, place: JsonPath): Record<string, unknown> {
   if (place.depth > depthMax) fail(place, `messages are nested more than ${depthMax} deep`);
   if (json === null || typeof json !== 'object' || isArray(json)) {
     fail(place, `should be a JSON object, and is ${kindOf(json)}`);
@@ -82,14 +82,14 @@ function defaultOf(field: FieldShape): unknown {
   }
 }
 
-function listOf(field: FieldShape, json: JsonValue, place: Place): unknown[] {
+function listOf(field: FieldShape, json: JsonValue, place: JsonPath): unknown[] {
   if (!isArray(json)) fail(place, `should be a list, and is ${kindOf(json)}`);
   return json.map((item, index) => {
     return valueOf(field, item, { within: place, name: index, depth: place.depth });
   });
 }
 
-function valueOf(field: FieldShape, json: JsonValue, place: Place): unknown {
+function valueOf(field: FieldShape, json: JsonValue, place: JsonPath): unknown {
   switch (field.type) {
     case 'string':
       if (typeof json !== 'string') fail(place, `should be a string, and is ${kindOf(json)}`);
@@ -120,14 +120,14 @@ function valueOf(field: FieldShape, json: JsonValue, place: Place): unknown {
   }
 }
 
-function bytesOf(json: JsonValue, place: Place): Uint8Array {
+function bytesOf(json: JsonValue, place: JsonPath): Uint8Array {
   if (typeof json !== 'string') fail(place, `should be a string in base64, and is ${kindOf(json)}`);
   const [, digits] = /^([\w+/-]*)={0,2}$/.exec(json) ?? [];
   if (digits === undefined || digits.length % 4 === 1) fail(place, 'is not valid base64');
   return Buffer.from(digits, 'base64');
 }
 
-function integerOf(json: JsonValue, type: keyof typeof bounds, place: Place): bigint {
+function integerOf(json: JsonValue, type: keyof typeof bounds, place: JsonPath): bigint {
   const integer = toInteger(json);
   if (integer === null) fail(place, `should be an integer, and is ${kindOf(json)}`);
   const [least, greatest] = bounds[type];
@@ -141,7 +141,7 @@ function toInteger(json: JsonValue): bigint | null {
   return typeof json === 'string' && /^-?\d{1,20}$/.test(json) ? BigInt(json) : null;
 }
 
-function enumOf(json: JsonValue, values: Readonly<Record<string, number>>, place: Place): number {
+function enumOf(json: JsonValue, values: Readonly<Record<string, number>>, place: JsonPath): number {
   const names = Object.keys(values);
   if (typeof json === 'string') {
     if (!names.includes(json)) fail(place, `should be one of ${names.join(', ')}`);
@@ -166,11 +166,11 @@ function kindOf(json: JsonValue): string {
   return typeof json === 'number' && !Number.isInteger(json) ? 'a fraction' : 'a number';
 }
 
-function fail(place: Place, what: string): never {
+function fail(place: JsonPath, what: string): never {
   throw new JsonFormatError(place.within === null ? `it ${what}` : `${pathOf(place)}: ${what}`);
 }
 
-function pathOf({ within, name }: Place): string {
+function pathOf({ within, name }: JsonPath): string {
   const before = within === null || within.within === null ? '' : pathOf(within);
   if (typeof name === 'number') return `${before}[${name}]`;
   return before === '' ? name : `${before}.${name}`;

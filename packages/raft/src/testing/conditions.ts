@@ -18,10 +18,10 @@ export type RandomEvent =
   | 'compact'
   | 'change-members';
 
-/** The conditions of one schedule. They are drawn from the seed, so the seed is enough to repeat a failure. */
+/** The conditions of one schedule. They are drawn from the seed, so the seed is enough to reproduce a failure. */
 export type Conditions = {
   readonly weights: Weights;
-  /** The share of messages that are lost or repeated. */
+  /** The share of messages that are lost or duplicated. */
   readonly loss: number;
   readonly repetition: number;
   readonly reorders: boolean;

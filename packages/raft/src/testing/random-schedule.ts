@@ -16,7 +16,7 @@ const allMembers = [1, 2, 3, 4, 5];
 const recoveryTicks = 400;
 
 /**
- * A random schedule of faults: messages are lost, repeated and reordered, disks are slow, members crash and lose
+ * A random schedule of faults: messages are lost, duplicated and reordered, disks are slow, members crash and lose
  * unwritten data, the network splits, and clocks tick unevenly. Safety is checked after every step. In the end all
  * faults stop, and the cluster must recover.
  */
@@ -128,7 +128,7 @@ export class RandomSchedule {
       this.#cluster.drop(position);
       return;
     }
-    // The real transport delivers each message at most once. Only the messages of the consensus tolerate repetition.
+    // The real transport delivers each message at most once. Only the messages of the consensus tolerate duplicates.
     const repeatable =
       message !== undefined && !message.type.startsWith('forwarded') && message.type !== 'proposals-refused';
     this.#cluster.deliver(position, repeatable && this.#random.chance(repetition));

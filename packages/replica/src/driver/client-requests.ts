@@ -9,7 +9,7 @@ import {
 } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import { PendingReads, type ReadOwner } from './pending-reads.ts';
-import { PendingWrites, type WriteRepeats } from './pending-writes.ts';
+import { PendingWrites, type WriteRetries } from './pending-writes.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { ReplicaOptions } from '../options/replica-options.ts';
 
@@ -75,10 +75,10 @@ export class ClientRequests {
   write(
     { sequence, data }: LoggedRequest,
     call: Call,
-    repeats: WriteRepeats,
+    retries: WriteRetries,
     answerBytes: number,
   ): Promise<CommandResponse> {
-    return this.writes.add(sequence, data, call, repeats, answerBytes);
+    return this.writes.add(sequence, data, call, retries, answerBytes);
   }
 
   /**

@@ -4,7 +4,7 @@ import { PutRequest, WatchCreateRequest } from '@quorate/protocol';
 import { type Message, toLogIndex, toMemberId, toTerm } from '@quorate/raft';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
-import { CommitNotices, noticeDelayMaxMs, withPatience } from './commit-notices.ts';
+import { CommitNotices, noticeDelayMaxMs, allowLateNotice } from './commit-notices.ts';
 
 const term = toTerm(1);
 const index = toLogIndex(1);
@@ -33,7 +33,7 @@ function holding(): { clock: ManualClock; notices: CommitNotices; sent: Message[
     return [];
   };
   const notices = new CommitNotices(clock, { send });
-  notices.heard(withPatience(acknowledgement));
+  notices.heard(allowLateNotice(acknowledgement));
   notices.send([notice]);
   assert.equal(sent.length, 0);
   return { clock, notices, sent };

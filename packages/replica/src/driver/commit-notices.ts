@@ -76,7 +76,7 @@ export class CommitNotices {
 }
 
 /** Adds to a follower's acknowledgement that no client waits for the commit index. */
-export function withPatience(message: Message): Message {
+export function allowLateNotice(message: Message): Message {
   if (message.type !== 'append-response' || message.result.kind !== 'matched') return message;
   return { ...message, commitMayWait: true };
 }

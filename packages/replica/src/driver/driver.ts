@@ -18,7 +18,7 @@ import { ReadTurns } from '../reads/read-turns.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { Applier } from './applier.ts';
 import { ClientRequests } from './client-requests.ts';
-import { CommitNotices, withPatience } from './commit-notices.ts';
+import { CommitNotices, allowLateNotice } from './commit-notices.ts';
 import { logEvent } from './event-log.ts';
 import { type Feature, noKeys, type ReadKeys, type Timestamper } from './feature.ts';
 import { FeatureSet } from './feature-set.ts';
@@ -26,7 +26,7 @@ import { LogReader } from './log-reader.ts';
 import { memberName } from './member-name.ts';
 import { MessageCheck } from './message-check.ts';
 import type { ReadOwner } from './pending-reads.ts';
-import type { HeldWriteQueue, WriteRepeats } from './pending-writes.ts';
+import type { HeldWriteQueue, WriteRetries } from './pending-writes.ts';
 import type { WriteAdmission } from './write-admission.ts';
 import { Persister } from './persister.ts';
 import { Ticker } from '../timing/ticker.ts';
@@ -393,25 +393,25 @@ export class Driver {
   #submit(
     body: CommandBody,
     call: Call,
-    repeats: WriteRepeats,
+    retries: WriteRetries,
     isUpToDate = false,
   ): Promise<CommandResponse> {
     try {
       for (const feature of this.#features.with.prepares) {
         const prepared = feature.prepares?.(body, call) ?? null;
-        if (prepared !== null) return prepared.then(() => this.#submit(body, call, repeats, isUpToDate));
+        if (prepared !== null) return prepared.then(() => this.#submit(body, call, retries, isUpToDate));
       }
       this.#validate(body, call);
       const weighing = this.store.reads.weigh(body);
-      if (weighing === null) return this.#write(body, call, repeats, 0);
+      if (weighing === null) return this.#write(body, call, retries, 0);
       return this.readTurns
         .run(weighing, call)
-        .then((answerBytes) => this.#write(body, call, repeats, answerBytes));
+        .then((answerBytes) => this.#write(body, call, retries, answerBytes));
     } catch (error) {
       // This member may not have applied the latest permissions yet. So it catches up before it refuses.
       const mayBeWrong = !isUpToDate && error instanceof StoreError && isAccessRefusal(error.code);
       if (!mayBeWrong) return rejected(error);
-      return this.linearize(call, () => []).then(() => this.#submit(body, call, repeats, true));
+      return this.linearize(call, () => []).then(() => this.#submit(body, call, retries, true));
     }
   }
 
@@ -428,7 +428,7 @@ export class Driver {
   #write(
     body: CommandBody,
     call: Call,
-    repeats: WriteRepeats,
+    retries: WriteRetries,
     answerBytes: number,
   ): Promise<CommandResponse> {
     this.checkCall(call);
@@ -440,10 +440,10 @@ export class Driver {
     this.admit(body, request.data.length);
     for (const feature of this.#features.with.orders) {
       const turn = feature.orders?.(body, call) ?? null;
-      if (turn !== null) return turn.then(() => this.#write(body, call, repeats, answerBytes));
+      if (turn !== null) return turn.then(() => this.#write(body, call, retries, answerBytes));
     }
     const isHeld = this.isHeld(body, request.data.length);
-    const answer = this.#requests.write(request, call, repeats, answerBytes);
+    const answer = this.#requests.write(request, call, retries, answerBytes);
     if (isHeld) this.#requests.writes.hold(request.sequence, body);
     else (call as OrderedCall).onQueued?.();
     for (const feature of this.#features.with.queued) feature.queued?.(body, call, answer);
@@ -451,7 +451,7 @@ export class Driver {
     return answer;
   }
 
-  /** Handles a message from a peer. Drops it beyond the limits, like a network may, because Raft repeats messages. */
+  /** Handles a message from a peer. Drops it beyond the limits, like a network may, because Raft retries messages. */
   #receive(message: Message): void {
     const { limits, raft } = this.options;
     if (this.#inputs.length + this.#delayed.length >= limits.inputQueueMax) return;
@@ -568,7 +568,8 @@ export class Driver {
 
   #persisted(batch: number | null, messages: readonly Message[]): void {
     if (this.isStopped) return;
-    if (messages.length > 0) this.#transport?.send(this.#hasClients ? messages : messages.map(withPatience));
+    if (messages.length > 0)
+      this.#transport?.send(this.#hasClients ? messages : messages.map(allowLateNotice));
     if (batch !== null) this.enqueue({ type: 'persisted', batch });
   }
 

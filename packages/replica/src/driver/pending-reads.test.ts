@@ -60,7 +60,7 @@ test('reads that arrive while an index is being requested share the next one', a
   assert.equal(reads.size, 0);
 });
 
-test('a refused or lost request is repeated with a new id', async () => {
+test('a refused or lost request is retried with a new id', async () => {
   const reads = pendingReads();
   const read = watch(reads.add({ deadlineMs: 1000 }));
   assert.equal(reads.nextBatch(0), 1);

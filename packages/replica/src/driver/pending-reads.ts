@@ -34,7 +34,7 @@ type Batch = { readonly readers: readonly Reader[] } & (
  * The linearizable reads of this member's clients that wait for a read index.
  *
  * Reads that arrive while one read index is being requested share the next one (dissertation, section 6.4). Requesting
- * an index again is always safe, so refused and lost requests are repeated until the reader's deadline.
+ * an index again is always safe, so refused and lost requests are retried until the reader's deadline.
  */
 export class PendingReads {
   readonly #maxCount: number;
@@ -130,7 +130,7 @@ export class PendingReads {
   ready(id: number, index: LogIndex, appliedIndex: LogIndex): void {
     const batch = this.#batches.get(id);
     if (batch?.index === null) this.#asking -= 1;
-    // An answer counts even if its request was repeated. Otherwise no read would end while every round trip is slow.
+    // An answer counts even if its request was retried. Otherwise no read would end while every round trip is slow.
     const readers = batch?.readers ?? [...new Set(this.#readers())].filter(({ firstId }) => firstId <= id);
     this.#batches.set(id, { readers, index });
     for (const { stages } of readers) stages?.awaitEntry(index);
@@ -161,7 +161,7 @@ export class PendingReads {
     }
   }
 
-  /** Repeats requests without an answer, and fails reads whose deadline has passed. */
+  /** Retries requests without an answer, and fails reads whose deadline has passed. */
   expire(nowMs: MonotonicMs, leaderKnown: boolean): void {
     for (const [id, batch] of this.#batches) {
       if (batch.index === null && nowMs - batch.askedMs >= this.#retryMs) {

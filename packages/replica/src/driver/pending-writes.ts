@@ -16,7 +16,7 @@ type PendingWrite = {
   readonly cancel: () => void;
   /** The term in which the write was proposed. Null while it is certainly in no log. */
   proposedTerm: Term | null;
-  readonly repeats: WriteRepeats;
+  readonly retries: WriteRetries;
   readonly precondition: Call['precondition'];
   readonly isInSession: boolean;
   readonly stages: CallStages | undefined;
@@ -31,7 +31,7 @@ type PendingWrite = {
  * What to do with a write that turns out to be in no log. `until-deadline`: propose it again. `never`: reject it with
  * `not-leader`, so that a leader's log has such writes in the order in which they were added.
  */
-export type WriteRepeats = 'until-deadline' | 'never';
+export type WriteRetries = 'until-deadline' | 'never';
 
 /** A write that waits for space. `bytes` is its encoded size. */
 type HeldWrite = { readonly sequence: number; readonly body: CommandBody; readonly bytes: number };
@@ -144,7 +144,7 @@ export class PendingWrites {
     sequence: number,
     data: Uint8Array,
     call: Call,
-    repeats: WriteRepeats = 'until-deadline',
+    retries: WriteRetries = 'until-deadline',
     answerBytes = 0,
   ): Promise<CommandResponse> {
     const heldBytes = data.length + answerBytes;
@@ -167,7 +167,7 @@ export class PendingWrites {
       signal,
       cancel,
       proposedTerm: null,
-      repeats,
+      retries,
       precondition: call.precondition,
       isInSession: call.session !== undefined,
       stages: stagesOf(call),
@@ -304,7 +304,7 @@ export class PendingWrites {
   /** Handles a write that can be proposed again. */
   #backToWaiting(write: PendingWrite): void {
     write.proposedTerm = null;
-    if (write.repeats === 'never') {
+    if (write.retries === 'never') {
       this.#fail(write, new ReplicaError('not-leader', 'no leader took the write at once'));
       return;
     }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberId } from '@quorate/raft';
-import { healthySuccessor, type Illness } from './handover-rules.ts';
+import { healthySuccessor, type Impairment } from './handover-rules.ts';
 
 const [own, complete, quick] = [1n, 2n, 3n] as [MemberId, MemberId, MemberId];
 
 /** The leader has committed entry 10. The better voter has the entries up to `match`. */
-function successor(reason: Illness['reason'], match: number, declines = false): MemberId | null {
+function successor(reason: Impairment['reason'], match: number, declines = false): MemberId | null {
   const leader = {
     commit: 10,
     configuration: { voters: [own, complete, quick], outgoingVoters: [], learners: [], addresses: [] },

@@ -9,12 +9,12 @@ const farFactor = 4;
 const lagMaxEntries = 1000;
 
 /** What is wrong with this member, and by how many milliseconds it delays a request. */
-export type Illness = {
+export type Impairment = {
   readonly reason: 'hung-disk' | 'slow-disk' | 'slow-event-loop';
   readonly delayMs: number;
 };
 
-export type HandoverReason = Illness['reason'] | 'priority';
+export type HandoverReason = Impairment['reason'] | 'priority';
 
 /** The answers of the other voters. */
 export type Conditions = ReadonlyMap<MemberId, Condition>;
@@ -30,19 +30,23 @@ export function isFarBehindQuorum(
   return isQuorum(configuration, (id) => isFarBehind(delayMs, conditions.get(id)?.delayMs ?? Infinity));
 }
 
-/** The voter that should lead instead of an ill leader, or null. A hung disk is worse than a handover too many. */
-export function healthySuccessor(leader: Leader, illness: Illness, conditions: Conditions): MemberId | null {
-  if (!isFarBehindQuorum(leader.configuration, illness.delayMs, conditions)) return null;
-  const isWell = (peer: Condition): boolean => isFarBehind(illness.delayMs, peer.delayMs);
+/** The voter that should lead instead of an unhealthy leader, or null. A hung disk is worse than a handover too many. */
+export function healthySuccessor(
+  leader: Leader,
+  impairment: Impairment,
+  conditions: Conditions,
+): MemberId | null {
+  if (!isFarBehindQuorum(leader.configuration, impairment.delayMs, conditions)) return null;
+  const isWell = (peer: Condition): boolean => isFarBehind(impairment.delayMs, peer.delayMs);
   const isWilling = (peer: Condition): boolean => isWell(peer) && !peer.declines;
-  if (illness.reason !== 'hung-disk') return best(leader, conditions, isWilling);
+  if (impairment.reason !== 'hung-disk') return best(leader, conditions, isWilling);
   const among = (peers: Leader['peers']): MemberId | null =>
     best({ ...leader, peers }, conditions, isWilling) ?? best({ ...leader, peers }, conditions, isWell);
   // Committed entries may be only on the hung disk, so a voter that lacks some may never catch up.
   return among(leader.peers.filter(({ match }) => match >= leader.commit)) ?? among(leader.peers);
 }
 
-/** A voter with a higher priority than the leader's that would not have to give way at once, or null. */
+/** A voter with a higher priority than the leader's that would not have to hand over leadership at once, or null. */
 export function preferredSuccessor(leader: Leader, own: Condition, conditions: Conditions): MemberId | null {
   return best(
     leader,

@@ -47,25 +47,25 @@ describe('a leader whose disk hangs', () => {
   for (const replication of ['vanilla', 'pipelined', 'nilext']) {
     test(`hands over, sends its clients elsewhere, and serves again later: ${replication}`, async () => {
       await using cluster = await start({ replication });
-      const ill = await cluster.awaitLeader();
-      const other = otherThan(cluster, ill);
+      const unhealthy = await cluster.awaitLeader();
+      const other = otherThan(cluster, unhealthy);
       {
-        using _hung = hang(cluster, ill);
-        const stuck = ill.propose(put, call(cluster)).then(undefined, (error: unknown) => error);
+        using _hung = hang(cluster, unhealthy);
+        const stuck = unhealthy.propose(put, call(cluster)).then(undefined, (error: unknown) => error);
         await cluster.clock.advance(600);
-        assert.notEqual(other.status().leader, idOf(ill));
-        assert.deepEqual(reasonsOf(ill), ['hung-disk']);
+        assert.notEqual(other.status().leader, idOf(unhealthy));
+        assert.deepEqual(reasonsOf(unhealthy), ['hung-disk']);
         assert.equal(await cluster.clock.outcome(other.propose(put, call(cluster))), 'done');
-        assert.equal(ill.health.diskHungMs, 0);
+        assert.equal(unhealthy.health.diskHungMs, 0);
         await cluster.clock.advance(2000);
         assert.equal((await stuck).code, 'unknown-outcome');
-        assert.equal(ill.health.diskHungMs, 2600);
-        await assert.rejects(ill.propose(put, call(cluster)), { code: 'disk-hung' });
-        await assert.rejects(ill.linearize(call(cluster)), { code: 'disk-hung' });
+        assert.equal(unhealthy.health.diskHungMs, 2600);
+        await assert.rejects(unhealthy.propose(put, call(cluster)), { code: 'disk-hung' });
+        await assert.rejects(unhealthy.linearize(call(cluster)), { code: 'disk-hung' });
       }
       await cluster.clock.advance(100);
-      assert.equal(await cluster.clock.outcome(ill.linearize(call(cluster))), 'done');
-      assert.equal(ill.store.revision, 3, 'the stuck write took effect once');
+      assert.equal(await cluster.clock.outcome(unhealthy.linearize(call(cluster))), 'done');
+      assert.equal(unhealthy.store.revision, 3, 'the stuck write took effect once');
     });
   }
 
@@ -101,16 +101,16 @@ describe('a leader whose disk is slow', () => {
 
   test('hands over to the quick member with the highest priority', async () => {
     await using cluster = await start({ health: (member) => ({ leaderPriority: member }) });
-    const ill = cluster.member(3);
-    assert.equal(await cluster.awaitLeader(), ill);
-    slow(cluster, ill, 300);
-    await write(cluster, ill, 4000);
+    const unhealthy = cluster.member(3);
+    assert.equal(await cluster.awaitLeader(), unhealthy);
+    slow(cluster, unhealthy, 300);
+    await write(cluster, unhealthy, 4000);
     assert.equal(await cluster.awaitLeader(), cluster.member(2));
-    assert.deepEqual(reasonsOf(ill), ['slow-disk']);
+    assert.deepEqual(reasonsOf(unhealthy), ['slow-disk']);
     await cluster.clock.advance(20_000);
     assert.equal(await cluster.awaitLeader(), cluster.member(2), 'it rests');
     await cluster.clock.advance(12_000);
-    assert.equal(await cluster.awaitLeader(), ill);
+    assert.equal(await cluster.awaitLeader(), unhealthy);
   });
 
   for (const slowOthers of [1, 2]) {

@@ -8,7 +8,7 @@ import {
   type Conditions,
   type HandoverReason,
   healthySuccessor,
-  type Illness,
+  type Impairment,
   isFarBehindQuorum,
   preferredSuccessor,
   slowMinMs,
@@ -24,9 +24,9 @@ const handoverPauseMs = 10_000;
 /** For how long a member declines to lead after its start, and after any transfer: it may be about to stop or leave. */
 const restAfterStartMs = 2000;
 const restAfterTransferMs = 10_000;
-/** The same after it has given way. It doubles each time, because the load that made it slow may follow the leader. */
-const restAfterIllnessMinMs = 30_000;
-const restAfterIllnessMaxMs = 10 * 60 * 1000;
+/** The same after it has handed over leadership. It doubles each time, because the load that made it slow may follow the leader. */
+const restAfterHandoverMinMs = 30_000;
+const restAfterHandoverMaxMs = 10 * 60 * 1000;
 
 /** What operators see of a member's health. */
 export type HealthReport = Pick<Health, 'diskHungMs' | 'isRefusing' | 'handovers' | 'leaderPriority'>;
@@ -34,7 +34,7 @@ export type HealthReport = Pick<Health, 'diskHungMs' | 'isRefusing' | 'handovers
 const refusal = 'the disk of this member does not answer; use another member';
 
 /**
- * Makes a leader give way if it is far slower than a quorum of the others, or if a healthy voter has a higher priority.
+ * Makes a leader hand over leadership if it is far slower than a quorum of the others, or if a healthy voter has a higher priority.
  * It uses an ordinary transfer (dissertation, section 3.10), so no safety depends on what is measured here.
  */
 export class Health implements Feature {
@@ -56,7 +56,7 @@ export class Health implements Feature {
   #electedMs = Number.NEGATIVE_INFINITY;
   #handedOverMs = Number.NEGATIVE_INFINITY;
   #restsUntilMs: MonotonicMs;
-  #restAfterIllnessMs = restAfterIllnessMinMs;
+  #restAfterHandoverMs = restAfterHandoverMinMs;
   /** Priorities change only with a restart, so a leader asks only until it knows that no voter has a higher one. */
   #mayBeOutranked = false;
   #isHangLogged = false;
@@ -127,7 +127,7 @@ export class Health implements Feature {
     return core.state.installing === null ? persister.delay.writingTicks * options.tickMs : 0;
   }
 
-  #illness(nowMs: MonotonicMs): Illness | null {
+  #impairment(nowMs: MonotonicMs): Impairment | null {
     const { persister, options, electionTimeoutMs } = this.#driver;
     const disk = persister.delay;
     // Whoever sets a longer timeout than the default second expects longer delays too.
@@ -155,18 +155,18 @@ export class Health implements Feature {
 
   #mustAsk(nowMs: MonotonicMs): boolean {
     const isLeader = this.#driver.core.role === 'leader';
-    const illness = isLeader ? this.#illness(nowMs) : null;
-    const isUrgent = illness?.reason === 'hung-disk' && this.#mayHandOver(illness, nowMs);
+    const impairment = isLeader ? this.#impairment(nowMs) : null;
+    const isUrgent = impairment?.reason === 'hung-disk' && this.#mayHandOver(impairment, nowMs);
     // The first question about a hung write does not wait for the pause after one about something else.
     if (nowMs - this.#askedMs < (isUrgent ? hangMinMs : askingPauseMs)) return false;
     if (this.diskHungMs > 0) return true;
-    return isLeader && (illness !== null || this.#mayBeOutranked) && this.#mayHandOver(illness, nowMs);
+    return isLeader && (impairment !== null || this.#mayBeOutranked) && this.#mayHandOver(impairment, nowMs);
   }
 
-  #mayHandOver(illness: Illness | null, nowMs: MonotonicMs): boolean {
+  #mayHandOver(impairment: Impairment | null, nowMs: MonotonicMs): boolean {
     const { role } = this.#driver.core.state;
     if (role.kind !== 'leader' || role.transfer !== null) return false;
-    if (illness?.reason === 'hung-disk') return true;
+    if (impairment?.reason === 'hung-disk') return true;
     return nowMs - this.#electedMs >= askingPauseMs && nowMs - this.#handedOverMs >= handoverPauseMs;
   }
 
@@ -180,11 +180,11 @@ export class Health implements Feature {
     const { diskHungMs } = this;
     this.#areOthersWell = diskHungMs > 0 && isFarBehindQuorum(status.configuration, diskHungMs, conditions);
     if (this.isRefusing) this.#driver.failRequests('disk-hung', refusal);
-    const illness = this.#illness(nowMs);
-    if (!this.#mayHandOver(illness, nowMs)) return;
-    const healthy = illness === null ? null : healthySuccessor(status, illness, conditions);
+    const impairment = this.#impairment(nowMs);
+    if (!this.#mayHandOver(impairment, nowMs)) return;
+    const healthy = impairment === null ? null : healthySuccessor(status, impairment, conditions);
     const to = healthy ?? preferredSuccessor(status, this.#condition(), conditions);
-    if (to !== null) this.#handOver(to, healthy === null ? null : illness, conditions, nowMs);
+    if (to !== null) this.#handOver(to, healthy === null ? null : impairment, conditions, nowMs);
   }
 
   /** Asks the other voters. Those that do not answer soon are missing, and so are those of earlier releases. */
@@ -210,20 +210,20 @@ export class Health implements Feature {
     return conditions;
   }
 
-  #handOver(to: MemberId, illness: Illness | null, conditions: Conditions, nowMs: MonotonicMs): void {
+  #handOver(to: MemberId, impairment: Impairment | null, conditions: Conditions, nowMs: MonotonicMs): void {
     const { logger } = this.#driver;
-    const reason = illness?.reason ?? 'priority';
+    const reason = impairment?.reason ?? 'priority';
     const name = this.#driver.nameOf(to);
     const fields = { to: formatMemberId(to), reason };
-    if (illness === null) {
+    if (impairment === null) {
       logger.info(fields, `handing leadership over to ${name}, which has a higher priority`);
     } else {
       const others = `${name} has a delay of ${conditions.get(to)?.delayMs} ms`;
-      logger.warn(fields, `handing leadership over: ${describe(illness)}, and ${others}`);
-      if (nowMs - this.#restsUntilMs > restAfterIllnessMaxMs)
-        this.#restAfterIllnessMs = restAfterIllnessMinMs;
-      this.#rest(this.#restAfterIllnessMs);
-      this.#restAfterIllnessMs = Math.min(2 * this.#restAfterIllnessMs, restAfterIllnessMaxMs);
+      logger.warn(fields, `handing leadership over: ${describe(impairment)}, and ${others}`);
+      if (nowMs - this.#restsUntilMs > restAfterHandoverMaxMs)
+        this.#restAfterHandoverMs = restAfterHandoverMinMs;
+      this.#rest(this.#restAfterHandoverMs);
+      this.#restAfterHandoverMs = Math.min(2 * this.#restAfterHandoverMs, restAfterHandoverMaxMs);
     }
     this.handovers[reason] += 1;
     this.#handedOverMs = nowMs;
@@ -248,7 +248,7 @@ export class Health implements Feature {
   }
 }
 
-function describe({ reason, delayMs }: Illness): string {
+function describe({ reason, delayMs }: Impairment): string {
   const ms = Math.round(delayMs);
   switch (reason) {
     case 'hung-disk':

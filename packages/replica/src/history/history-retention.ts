@@ -13,7 +13,7 @@ import type { RevisionTimes } from './revision-times.ts';
 /** As in etcd: the longest time between two compactions by age, and that between two by number. */
 const periodicIntervalMaxMs = 3_600_000;
 const revisionIntervalMs = 5 * 60_000;
-const lookIntervalMaxMs = 2_000;
+const checkIntervalMaxMs = 2_000;
 /** A compaction visits every key. So the default retention waits until it frees this part of the history: an hour of a day. */
 const worthwhileShare = 1 / 24;
 const proposalTimeoutMs = 10_000;
@@ -28,7 +28,7 @@ export class HistoryRetention implements Feature {
   readonly #policy: RetentionPolicy;
   readonly #wallClock: ClusterClock;
   readonly #uncertainty = new ClockUncertainty();
-  #nextLookMs = Number.NEGATIVE_INFINITY;
+  #nextCheckMs = Number.NEGATIVE_INFINITY;
 
   constructor(driver: Driver, wallClock: ClusterClock, times: RevisionTimes, policy: RetentionPolicy) {
     this.#driver = driver;
@@ -38,12 +38,12 @@ export class HistoryRetention implements Feature {
   }
 
   applied(): void {
-    if (this.#nextLookMs === Number.NEGATIVE_INFINITY && this.#leads) void this.#look();
+    if (this.#nextCheckMs === Number.NEGATIVE_INFINITY && this.#leads) void this.#compactIfDue();
   }
 
   ticked(nowMs: MonotonicMs): void {
     this.#uncertainty.observe(this.#wallClock.ownMs(), nowMs);
-    if (nowMs >= this.#nextLookMs && this.#leads) void this.#look();
+    if (nowMs >= this.#nextCheckMs && this.#leads) void this.#compactIfDue();
   }
 
   get #leads(): boolean {
@@ -51,9 +51,9 @@ export class HistoryRetention implements Feature {
     return core.role === 'leader' && store.appliedTerm === core.term && !store.isInstalling;
   }
 
-  async #look(): Promise<void> {
+  async #compactIfDue(): Promise<void> {
     const driver = this.#driver;
-    this.#nextLookMs = Infinity;
+    this.#nextCheckMs = Infinity;
     let hasCompacted = false;
     try {
       hasCompacted = await this.#compact(await this.#dueRevision());
@@ -64,7 +64,7 @@ export class HistoryRetention implements Feature {
       const level = error.code === 'compacted' ? 'debug' : 'warn';
       driver.logger[level]({ err: error }, 'could not compact old revisions, will try again later');
     }
-    this.#nextLookMs = driver.clock.monotonicMs() + pauseMs(this.#policy, hasCompacted);
+    this.#nextCheckMs = driver.clock.monotonicMs() + pauseMs(this.#policy, hasCompacted);
   }
 
   async #dueRevision(): Promise<number> {
@@ -120,5 +120,5 @@ export class HistoryRetention implements Feature {
 function pauseMs(policy: RetentionPolicy, hasCompacted: boolean): number {
   if (policy.mode === 'revision') return revisionIntervalMs;
   if (policy.mode === 'periodic' && hasCompacted) return Math.min(policy.retentionMs, periodicIntervalMaxMs);
-  return Math.min(policy.retentionMs / 10, lookIntervalMaxMs);
+  return Math.min(policy.retentionMs / 10, checkIntervalMaxMs);
 }

@@ -12,7 +12,7 @@ test('checksums over many records take turns with other reads, and end with the 
   const store = Store.open(new MemoryEngine());
   const put = PutRequest.create({ key: Buffer.from('k') });
   const data = encodeCommand({ requestId: undefined, body: { $case: 'put', put } });
-  store.apply(Array.from({ length: 1_000 }, (_, place) => ({ index: place + 1, term: 1, data })));
+  store.apply(Array.from({ length: 1_000 }, (_, position) => ({ index: position + 1, term: 1, data })));
   const clock = new ManualClock();
   const readTurns = new ReadTurns(clock);
   const call = { deadlineMs: clock.monotonicMs() + 1_000 };

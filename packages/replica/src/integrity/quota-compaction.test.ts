@@ -168,7 +168,7 @@ test('a held write has no effect if its deadline passes', async () => {
   assert.equal(await world.execute(leader, put('large', 20_000)), 'overloaded');
 });
 
-test('held writes leave a place for the compaction that they wait for', async () => {
+test('held writes leave a slot for the compaction that they wait for', async () => {
   await using world = await World.start({ members: 1, limits: { pendingProposalsMax: 2 } });
   const { leader, cluster } = world;
   await world.repeat(leader, 35, overwrite);

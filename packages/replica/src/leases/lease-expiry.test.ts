@@ -104,7 +104,7 @@ test('a checkpoint that was refused is proposed again at the next tick, unless i
 });
 
 for (const beginsFirst of ['the refusal', 'the renewal']) {
-  test(`a repeated checkpoint waits for the outcome of a renewal, if ${beginsFirst} comes first`, async () => {
+  test(`a retried checkpoint waits for the outcome of a renewal, if ${beginsFirst} comes first`, async () => {
     const { clock, store, timekeeper } = await expiredLeases({ ageMs: 400 });
     const nowMs = clock.monotonicMs() + 200;
     const [failing, renewed] = [7n, 8n].map((id) => store.lease(id) ?? assert.fail());

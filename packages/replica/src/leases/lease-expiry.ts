@@ -88,7 +88,7 @@ export class LeaseExpiry {
     return parts.length > 0 ? allSucceeded(parts) : null;
   }
 
-  /** Without the checkpoint, the next leader would give these leases their whole TTL again. So a refused one is repeated. */
+  /** Without the checkpoint, the next leader would give these leases their whole TTL again. So a refused one is retried. */
   async #checkpoint(term: Term, leases: LeaseCheckpoint[]): Promise<void> {
     const ids = leases.map(({ id }) => id);
     try {

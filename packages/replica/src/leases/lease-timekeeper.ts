@@ -212,7 +212,7 @@ export class LeaseTimekeeper {
   proposesWholeTtl(lease: Lease): (isApplied?: boolean) => void {
     const timed = this.#timedLease(lease);
     const { lessProposed } = timed;
-    // A repeated checkpoint would follow this one in the log, and the renewal would have to begin again.
+    // A retried checkpoint would follow this one in the log, and the renewal would have to begin again.
     if (timed.checkpoint === 'queued' && lessProposed > timed.lessUndone) timed.checkpoint = 'cancelled';
     timed.wholePending += 1;
     return (isApplied = true) => {

@@ -10,15 +10,15 @@ import { LeaseService } from './lease-service.ts';
 
 test('if the leader runs an earlier release, the times are those of the last checkpoints', async () => {
   const store = Store.open(new MemoryEngine());
-  for (const [place, TTL] of [30, 10].entries()) {
-    const leaseGrant = { ID: BigInt(place + 1), TTL };
+  for (const [position, TTL] of [30, 10].entries()) {
+    const leaseGrant = { ID: BigInt(position + 1), TTL };
     const data = encodeCommand({
       requestId: undefined,
       body: { $case: 'leaseGrant', leaseGrant },
       session: undefined,
       author: undefined,
     });
-    store.apply([{ index: place + 1, term: 1, data }]);
+    store.apply([{ index: position + 1, term: 1, data }]);
   }
   const clock = new ManualClock();
   const unused = async (): Promise<never> => assert.fail('nothing is proposed');

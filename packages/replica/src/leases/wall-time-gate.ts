@@ -14,7 +14,7 @@ const waitTimeouts = 2;
 /**
  * Stamps the writes with a TTL. It holds the first, and those behind it, until the clocks are compared. This member's clock may be
  * behind. If the leader fails before it has corrected that, the next one deletes the key at once. A clock that is ahead stays in the
- * log as the key's former end, and could hide a downtime. So a comparison that one missing answer has split is repeated first.
+ * log as the key's former end, and could hide a downtime. So a comparison that one missing answer has split is retried first.
  */
 export class WallTimeGate implements Feature {
   readonly #driver: Driver;

@@ -72,7 +72,7 @@ test('a member that was given a token joins only a cluster with that token', asy
   assert.equal(await decide({ b: production }), 'voter for null');
 });
 
-test('unusable data gives way only to its own timeline', async () => {
+test('unusable data is replaced only by its own timeline', async () => {
   const damaged = { initialMember: null, former: { ...ids, history: { id: 1n, index: 3 } } };
   const of = (id: bigint) => ({ ...running([a, b, c]), history: history(id) });
   assert.equal(await decide({ b: of(1n), c: of(1n) }, damaged), 'voter for 1');

@@ -316,16 +316,16 @@ function findConflict(latest: Running, running: readonly Running[], seeker: Seek
     );
   }
   // A member that has run in the cluster belongs to it, whatever its options say.
-  const stranger = running.find((each) => (each.tokenHash ?? tokenHash) !== tokenHash);
-  if (tokenHash !== undefined && former === null && stranger !== undefined) {
+  const outsider = running.find((each) => (each.tokenHash ?? tokenHash) !== tokenHash);
+  if (tokenHash !== undefined && former === null && outsider !== undefined) {
     return differ(
-      advice`the cluster at ${stranger.url} has another ${setting('initial-cluster-token')} than this member, which therefore does not join it: correct the token, or the addresses in ${setting('initial-cluster')}`,
+      advice`the cluster at ${outsider.url} has another ${setting('initial-cluster-token')} than this member, which therefore does not join it: correct the token, or the addresses in ${setting('initial-cluster')}`,
     );
   }
   return findOtherTimeline(running, former);
 }
 
-/** Unusable data is set aside or deleted when its member joins again, so the cluster must show that it has the same timeline. */
+/** Unusable data is quarantined or deleted when its member joins again, so the cluster must show that it has the same timeline. */
 function findOtherTimeline(running: readonly Running[], former: Seeker['former']): StartDecision | null {
   const claims = running.flatMap(({ url, history }) => (history === undefined ? [] : [{ url, history }]));
   for (const one of claims) {

@@ -196,7 +196,7 @@ describe('a change of membership at the leader', () => {
     assert.deepEqual((await done).added, [n9]);
   });
 
-  test('is repeated while the core refuses it, until its deadline', async () => {
+  test('is retried while the core refuses it, until its deadline', async () => {
     const scene = new Scene();
     scene.refuses = true;
     const done = scene.changes.begin([add], { deadlineMs: 100 });

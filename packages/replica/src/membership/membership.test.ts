@@ -222,7 +222,7 @@ describe('a removed member', () => {
     void leader.failed.then((error) => failures.push(error));
     const told = cluster.eventsOf(memberId);
     const latest = toLogIndex(Number.MAX_SAFE_INTEGER);
-    for (const stranger of [666n, 667n, 668n]) told.turnedAway(toMemberId(stranger), latest);
+    for (const outsider of [666n, 667n, 668n]) told.turnedAway(toMemberId(outsider), latest);
     told.turnedAway(one, latest);
     told.turnedAway(other, toLogIndex(1));
     await cluster.clock.advance(100);

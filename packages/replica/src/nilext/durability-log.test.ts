@@ -43,7 +43,7 @@ test('writes survive a restart in their order, and writes that arrive together s
 test('writes that are not needed any more leave the disk, but none before an older one that is needed', async () => {
   const world = new World();
   const log = await world.open();
-  const writes = Array.from({ length: 1_000 }, (_, place) => write(place + 1));
+  const writes = Array.from({ length: 1_000 }, (_, index) => write(index + 1));
   for (const each of writes) await log.add([each]);
   for (const each of writes.slice(0, 500)) log.remove(each);
   for (const each of writes.slice(600)) log.remove(each);
@@ -75,7 +75,7 @@ test('writes leave the disk while others arrive all the time', async () => {
 test('a write that is removed before it is on the disk holds nothing back', async () => {
   const world = new World();
   const log = await world.open();
-  const writes = Array.from({ length: 600 }, (_, place) => write(place + 1));
+  const writes = Array.from({ length: 600 }, (_, index) => write(index + 1));
   for (const each of writes) {
     const adding = log.add([each]);
     log.remove(each);

@@ -101,7 +101,7 @@ describe('a write that is durable after one round trip', () => {
     await using world = await World.start();
     const { cluster } = world;
     const old = (await cluster.awaitLeader()).status();
-    const writes = ['a', 'b', 'c'].map((key, place) => world.write(place + 1, key));
+    const writes = ['a', 'b', 'c'].map((key, position) => world.write(position + 1, key));
     const recordings = [1, 2, 3].map(async (number) =>
       cluster.member(number).fastWrites.record(voters, writes),
     );
@@ -118,8 +118,8 @@ describe('a write that is durable after one round trip', () => {
     const { cluster } = world;
     const leader = await cluster.awaitLeader();
     const value = Buffer.alloc(200_000, 'x');
-    const writes = Array.from({ length: 15 }, (_, place) =>
-      world.write(place + 1, `k${place}`, 0, { value }),
+    const writes = Array.from({ length: 15 }, (_, position) =>
+      world.write(position + 1, `k${position}`, 0, { value }),
     );
     const recordings = [1, 2, 3].map(async (number) =>
       cluster.member(number).fastWrites.record(voters, writes),
@@ -128,8 +128,8 @@ describe('a write that is durable after one round trip', () => {
     for (const { acknowledged } of said) assert.equal(acknowledged.length, 15);
     cluster.disconnect(leader.status().memberId);
     const next = await cluster.awaitLeader();
-    for (let place = 0; place < 15; place += 1)
-      assert.equal((await world.read(next, `k${place}`))?.length, value.length);
+    for (let position = 0; position < 15; position += 1)
+      assert.equal((await world.read(next, `k${position}`))?.length, value.length);
     const pages = cluster.asked.filter(({ request }) => request.type === 'durability-log');
     assert.ok(pages.length > 5, `${pages.length} pages`);
   });
@@ -188,8 +188,10 @@ describe('a write that is durable after one round trip', () => {
     const leader = await world.cluster.awaitLeader();
     const follower = world.cluster.member(leader.status().memberId === 1n ? 2 : 1);
     const author = { user: '€'.repeat(80), revision: 0 };
-    const writes = [990, 10, 10, 10, 10, 10].map((bytes, place) => {
-      const { write, timestamp } = world.write(place + 1, `k${place + 1}`, 0, { value: Buffer.alloc(bytes) });
+    const writes = [990, 10, 10, 10, 10, 10].map((bytes, position) => {
+      const { write, timestamp } = world.write(position + 1, `k${position + 1}`, 0, {
+        value: Buffer.alloc(bytes),
+      });
       return { write: write && { ...write, author }, timestamp };
     });
     assert.deepEqual(await world.record(follower, ...writes), [2, 3, 4, 5, 6]);
@@ -200,8 +202,8 @@ describe('a write that is durable after one round trip', () => {
 
   test('is refused if it deletes a key that is too long for a proposal', async () => {
     await using world = await World.start({ requestMaxBytes: 1_000 });
-    const deletions = [100, 990].map((bytes, place) => {
-      const { write, timestamp } = world.write(place + 1, 'unused');
+    const deletions = [100, 990].map((bytes, position) => {
+      const { write, timestamp } = world.write(position + 1, 'unused');
       const deleteRange = DeleteRangeRequest.create({ key: Buffer.alloc(bytes, 'k') });
       return {
         write: write && { ...write, operation: { $case: 'deleteRange', deleteRange } as const },
@@ -240,7 +242,7 @@ describe('a write that is durable after one round trip', () => {
     await using world = await World.start();
     const leader = await world.cluster.awaitLeader();
     const options = [{ lease: 9n }, { ignoreLease: true }, { ignoreValue: true }, { prevKv: true }];
-    const writes = options.map((fields, place) => world.write(place + 1, `k${place}`, 0, fields));
+    const writes = options.map((fields, position) => world.write(position + 1, `k${position}`, 0, fields));
     assert.deepEqual(await world.record(leader, ...writes), []);
   });
 

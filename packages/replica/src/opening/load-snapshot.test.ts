@@ -150,7 +150,7 @@ test('a needed file that is damaged or from another cluster is an error', async 
   await assert.rejects(load(other.parts), { code: 'inconsistent-data' });
 });
 
-test('a snapshot file is loaded even if one read fails, and is not set aside', async () => {
+test('a snapshot file is loaded even if one read fails, and is not quarantined', async () => {
   for (let number = 1; ; number += 1) {
     const { parts, misread } = await partsAfter({
       logged: 5,

@@ -54,7 +54,7 @@ function followerOf(cluster: ReplicaCluster, leader: Replica): MemberId {
   return id;
 }
 
-test('a damaged snapshot file is set aside, and the state machine comes from another member', async () => {
+test('a damaged snapshot file is quarantined, and the state machine comes from another member', async () => {
   await using cluster = await ReplicaCluster.start(options);
   const leader = await cluster.awaitLeader();
   await compactAll(cluster);

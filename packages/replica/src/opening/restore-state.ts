@@ -19,7 +19,7 @@ const pauseMs = 500;
 /**
  * Restores the state machine to an entry from which the log can continue. The log must be intact.
  *
- * - First it uses the newest snapshot file, like `loadSnapshot`. It sets damaged files aside.
+ * - First it uses the newest snapshot file, like `loadSnapshot`. It quarantines damaged files.
  * - If the log does not have the missing entries any more, it fetches a snapshot from another member. Any member's
  *   snapshot is correct, because it contains only committed entries. The member keeps its log and its votes, and does
  *   not take part in consensus until its state machine is restored.
@@ -42,7 +42,7 @@ export async function restoreState(options: RestoreStateOptions): Promise<Snapsh
 }
 
 /**
- * Like `loadSnapshot`, from the newest file that is not damaged. It reads each file twice before it sets it aside,
+ * Like `loadSnapshot`, from the newest file that is not damaged. It reads each file twice before it quarantines it,
  * because a single read may fail by chance, and the file may be the only copy of the state machine.
  */
 async function loadIntact(options: RestoreStateOptions): Promise<SnapshotDescription | null> {

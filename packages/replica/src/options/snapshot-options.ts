@@ -30,7 +30,7 @@ export type TransferLimits = {
   /** The most open files of a source, and the most members that read them. */
   readonly filesMax: number;
   readonly receiversMax: number;
-  /** The time after which a leader repeats an offer that the follower does not use. */
+  /** The time after which a leader retries an offer that the follower does not use. */
   readonly offerMs: number;
 };
 

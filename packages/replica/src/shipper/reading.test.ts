@@ -75,9 +75,9 @@ async function restore(bucket: MemoryBucket, target: Target) {
   const reader = await openMemoryReader(bucket, { sealer });
   const warnings: string[] = [];
   const observer = { progress: () => undefined, warn: (message: string) => void warnings.push(message) };
-  await using aside = await reader.openStore(await reader.locate(target), observer);
-  const { revision, sizes } = aside.store;
-  return { revision, keys: sizes.existingKeys, digest: aside.store.digest(), warnings };
+  await using scratchStore = await reader.openStore(await reader.locate(target), observer);
+  const { revision, sizes } = scratchStore.store;
+  return { revision, keys: sizes.existingKeys, digest: scratchStore.store.digest(), warnings };
 }
 
 async function verify(bucket: MemoryBucket) {

@@ -36,8 +36,11 @@ async function restoreAt(cluster: BackedUpCluster, times: number[]): Promise<(nu
   const reader = new BackupReader({ ...source, nowMs: cluster.clock.wallMs() }, catalog);
   return Array.fromAsync(times, async (wallMs) => {
     try {
-      await using aside = await reader.openStore(await reader.locate({ kind: 'time', wallMs }), observer);
-      return aside.store.revision;
+      await using scratchStore = await reader.openStore(
+        await reader.locate({ kind: 'time', wallMs }),
+        observer,
+      );
+      return scratchStore.store.revision;
     } catch (error) {
       if (/disagree\. Choose a state/.test(String(error))) return 'refused';
       const sides = /is not known: .* revision (\d+), with --chain .* revision (\d+), with/.exec(

@@ -38,8 +38,11 @@ async function restoreAt(cluster: BackedUpCluster, times: number[]): Promise<(nu
   const reader = await cluster.reader();
   return Array.fromAsync(times, async (wallMs) => {
     try {
-      await using aside = await reader.openStore(await reader.locate({ kind: 'time', wallMs }), observer);
-      return aside.store.revision;
+      await using scratchStore = await reader.openStore(
+        await reader.locate({ kind: 'time', wallMs }),
+        observer,
+      );
+      return scratchStore.store.revision;
     } catch (error) {
       if (!String(error).includes("is not known: the cluster's clock")) throw error;
       return Array.from(String(error).matchAll(/revision (\d+)/g), ([, revision]) => revision).join(' or ');

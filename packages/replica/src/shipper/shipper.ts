@@ -13,7 +13,7 @@ import type { ClusterClock } from '../time/cluster-clock.ts';
 import { BackupClock, timestampAfter } from '../time/legacy/backup-clock.ts';
 import type { Timestamps } from '../time/timestamps.ts';
 import { AppliedLog, witnessMaxEntries } from './applied-log.ts';
-import { Backlog } from './backlog.ts';
+import { UnshippedWrites } from './unshipped-writes.ts';
 import { type ChainCheck, checkChain } from './chain-check.ts';
 import { ChainFinder, type OwnChain } from './chain-finder.ts';
 import { ChainTimelines } from './chain-timelines.ts';
@@ -48,7 +48,7 @@ export class Shipper implements Feature {
   readonly #uploader: Uploader;
   readonly #retention: Retention;
   readonly #schedule: Schedule;
-  readonly #backlog: Backlog;
+  readonly #unshipped: UnshippedWrites;
   readonly #wallClock: BackupClock;
   readonly #jobs: Readonly<Record<'segments' | 'snapshot' | 'retention' | 'cutPoints', Job>>;
   readonly #counts = { failures: 0, chainsGivenUp: 0 };
@@ -72,7 +72,7 @@ export class Shipper implements Feature {
       this.#limits;
     this.#times = new WriteTimes(driver.clock, markEveryMs);
     this.#log = new AppliedLog(driver);
-    this.#backlog = new Backlog(driver, this.#log, this.#times);
+    this.#unshipped = new UnshippedWrites(driver, this.#log, this.#times);
     this.#wallClock = new BackupClock(driver, wallClock, timestamps);
     this.#timelines = new ChainTimelines(driver, options);
     this.#finder = new ChainFinder(driver, options, this.#log, this.#timelines);
@@ -138,7 +138,7 @@ export class Shipper implements Feature {
   }
 
   applied(batch: AppliedBatch): void {
-    this.#backlog.applied(batch);
+    this.#unshipped.applied(batch);
   }
 
   turn(): void {
@@ -163,7 +163,9 @@ export class Shipper implements Feature {
       for (const job of [segments, snapshot, retention]) job.cancel();
       return;
     }
-    const [maySend, maySnapshot, mayTidy] = [segments, snapshot, retention].map((job) => job.poll(nowMs));
+    const [maySend, maySnapshot, mayRunRetention] = [segments, snapshot, retention].map((job) =>
+      job.poll(nowMs),
+    );
     const { store, log, corruptionGate } = this.#driver;
     if (this.#role.term === null) {
       if (maySend === true && this.#isFollowDue(nowMs))
@@ -196,7 +198,10 @@ export class Shipper implements Feature {
       role.dueThrough = store.appliedIndex;
       snapshot.start(async (attempt) => this.#sendSnapshot(chain, attempt));
     }
-    if (mayTidy === true && nowMs - this.#schedule.lastMs.retention >= this.#schedule.retentionEveryMs) {
+    if (
+      mayRunRetention === true &&
+      nowMs - this.#schedule.lastMs.retention >= this.#schedule.retentionEveryMs
+    ) {
       this.#schedule.lastMs.retention = nowMs;
       retention.start(async (attempt) => this.#removeOld(chain, attempt));
     }
@@ -295,7 +300,7 @@ export class Shipper implements Feature {
   }
 
   #hasIdleBacklog({ end }: OwnChain): boolean {
-    return this.#backlog.exceeds(this.#limits.backlogMaxBytes * idleBacklogRatio, end.index);
+    return this.#unshipped.exceeds(this.#limits.backlogMaxBytes * idleBacklogRatio, end.index);
   }
 
   #noteCutPoint(nowMs: MonotonicMs): void {
@@ -303,7 +308,7 @@ export class Shipper implements Feature {
     const { cutPoints } = this.#uploader;
     if (!this.#jobs.cutPoints.poll(nowMs) || store.isWithinEntry || store.isInstalling) return;
     const lastIndex = Math.max(cutPoints.lastIndex, this.#chain?.end.index ?? 0);
-    if (this.#backlog.exceeds(2 * this.#limits.segmentMaxBytes, lastIndex))
+    if (this.#unshipped.exceeds(2 * this.#limits.segmentMaxBytes, lastIndex))
       this.#jobs.cutPoints.start(async () => cutPoints.add());
   }
 
@@ -346,7 +351,7 @@ export class Shipper implements Feature {
     const found = await this.#findChain(known, attempt);
     if (found !== null) {
       this.#staleCheck.found(found);
-      await this.#backlog.noteUnseenWrites(found.end, attempt);
+      await this.#unshipped.noteUnseenWrites(found.end, attempt);
     }
     // Before that, a leader may not have applied its history id and its cluster version again.
     const isInOffice = store.appliedTerm === this.#role.term;
@@ -376,7 +381,7 @@ export class Shipper implements Feature {
     };
     this.#times.forgetThrough(found.end.index);
     // The bucket may have lost a segment whose times are forgotten.
-    if (found.end.index < (known?.end.index ?? 0)) this.#backlog.noteState();
+    if (found.end.index < (known?.end.index ?? 0)) this.#unshipped.noteState();
   }
 
   async #findChain(known: OwnChain | null, attempt: Attempt): Promise<OwnChain | null> {

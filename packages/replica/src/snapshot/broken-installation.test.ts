@@ -142,10 +142,10 @@ async function follower(seed = 1) {
   return { parts, snapshots, engine, persister, failures, disk, state };
 }
 
-type Follower = Awaited<ReturnType<typeof follower>>;
+type FollowerFixture = Awaited<ReturnType<typeof follower>>;
 
 /** The leader offers the snapshot. */
-function offer({ snapshots }: Follower): void {
+function offer({ snapshots }: FollowerFixture): void {
   snapshots.stepped(
     { type: 'tick' },
     {
@@ -163,7 +163,7 @@ function offer({ snapshots }: Follower): void {
   );
 }
 
-const endings: readonly (readonly [string, (member: Follower) => void])[] = [
+const endings: readonly (readonly [string, (member: FollowerFixture) => void])[] = [
   ['a stop', ({ persister }) => void persister.close()],
   ['a failure of the log', ({ parts }) => void parts.log.close()],
 ];

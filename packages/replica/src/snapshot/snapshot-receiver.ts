@@ -78,13 +78,13 @@ export class SnapshotReceiver {
     const { clock, logger } = this.#driver;
     const limits = this.#limits;
     const name = this.#driver.nameOf(from);
-    const patience = new Patience(clock, limits.patienceMs);
+    const progressTimeout = new ProgressTimeout(clock, limits.patienceMs);
     const drafts = new Set<number>();
     while (!signal.aborted && this.#demand.isNeeded(index)) {
       try {
         const offer = await this.#ask(from, { type: 'snapshot-open', index, takesDraft: true }, signal);
         if (offer.draft !== undefined) drafts.add(offer.draft);
-        await this.#pull(from, offer, patience, signal);
+        await this.#pull(from, offer, progressTimeout, signal);
         return;
       } catch (error) {
         if (signal.aborted || (error instanceof ReplicaError && error.code === 'stopped')) {
@@ -93,7 +93,7 @@ export class SnapshotReceiver {
         if (!(error instanceof PeerCallError || error instanceof StorageError)) {
           throw error;
         }
-        if (error instanceof StorageError || patience.isOver || drafts.size >= draftsMax) {
+        if (error instanceof StorageError || progressTimeout.isOver || drafts.size >= draftsMax) {
           logger.warn({ err: error, from: name }, `got no snapshot from ${name}: ${error.message}`);
           return;
         }
@@ -103,7 +103,12 @@ export class SnapshotReceiver {
     }
   }
 
-  async #pull(from: MemberId, first: SnapshotOffer, patience: Patience, signal: AbortSignal): Promise<void> {
+  async #pull(
+    from: MemberId,
+    first: SnapshotOffer,
+    progressTimeout: ProgressTimeout,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { clock, logger, options } = this.#driver;
     let offer = first;
     const incoming = await options.snapshots.directory.receive(offer);
@@ -116,14 +121,14 @@ export class SnapshotReceiver {
       for (;;) {
         for await (const bytes of this.#pieces(from, offer, incoming.receivedBytes, signal)) {
           await incoming.write(bytes);
-          patience.renew();
+          progressTimeout.renew();
           const report = progress.reached(incoming.receivedBytes, offer);
           if (report !== null) {
             logger.info(fields, `fetching the snapshot of entry ${index} from ${name}: ${report}`);
           }
         }
         if (offer.digest !== '') break;
-        offer = await this.#awaitGrowth(from, offer, patience, signal);
+        offer = await this.#awaitGrowth(from, offer, progressTimeout, signal);
         incoming.grow(offer);
       }
       progress.reached(incoming.receivedBytes, offer);
@@ -142,10 +147,10 @@ export class SnapshotReceiver {
   async #awaitGrowth(
     from: MemberId,
     known: SnapshotOffer,
-    patience: Patience,
+    progressTimeout: ProgressTimeout,
     signal: AbortSignal,
   ): Promise<SnapshotOffer> {
-    while (!patience.isOver) {
+    while (!progressTimeout.isOver) {
       const offer = await this.#ask(
         from,
         { type: 'snapshot-open', index: known.index, takesDraft: true },
@@ -210,7 +215,7 @@ export class SnapshotReceiver {
 }
 
 /** How long to try without any progress. */
-class Patience {
+class ProgressTimeout {
   readonly #clock: Clock;
   readonly #patienceMs: number;
   #sinceMs: MonotonicMs;

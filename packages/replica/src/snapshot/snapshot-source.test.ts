@@ -87,7 +87,7 @@ const places: readonly (readonly [string, (sizeBytes: number) => number])[] = [
 ];
 
 for (const [where, place] of places) {
-  test(`a file that is damaged ${where} is set aside, and another one is made and offered`, async () => {
+  test(`a file that is damaged ${where} is quarantined, and another one is made and offered`, async () => {
     const { source, clock, made, names, damage } = await sourceWithFile();
     await damage(place);
     const offer = await clock.settling(source.open(peer, 4));

@@ -113,8 +113,8 @@ export class BackedUpCluster extends ReplicaCluster {
       const reader = await this.reader(keys[at], { chain: chain.chain });
       const observer = { progress: () => undefined, warn: assert.fail };
       assert.deepEqual((await verifyChain(reader, chain, observer.progress)).problems, []);
-      await using aside = await reader.openStore(await reader.locate({ kind: 'newest' }), observer);
-      revisions.push(aside.store.revision);
+      await using scratchStore = await reader.openStore(await reader.locate({ kind: 'newest' }), observer);
+      revisions.push(scratchStore.store.revision);
     }
     return revisions;
   }

@@ -28,7 +28,7 @@ function measuring() {
   return { clock, wallClock, pings, answer, measurement: wallClock.measure() };
 }
 
-test('a lost ping is repeated with the next tick, until its voter has answered', async () => {
+test('a lost ping is retried with the next tick, until its voter has answered', async () => {
   const { clock, wallClock, pings, answer, measurement } = measuring();
   const askedMs = clock.monotonicMs();
   for (const aheadMs of [60_000, 60_000]) {

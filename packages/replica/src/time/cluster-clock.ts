@@ -11,7 +11,7 @@ const suspensionMinMs = 2_000;
 const uptimeKeptMs = 60_000;
 /** A host whose clock has moved by more against its monotonic clock has had its clock set. */
 const steadyMs = 10;
-/** How often one measurement repeats its pings. More would use up the calls that may wait for a hung peer. */
+/** How often one measurement retries its pings. More would use up the calls that may wait for a hung peer. */
 const retriesMax = 10;
 
 /** What to add to a monotonic time to get its wall-clock time: at least `lowMs`, and at most `highMs`. They are usually the same. */

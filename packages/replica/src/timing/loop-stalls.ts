@@ -35,7 +35,7 @@ export class LoopStalls {
     this.#requestMs = nowMs;
     if (this.#dueMs === null) {
       this.#timer?.cancel();
-      this.#look(nowMs);
+      this.#detectStall(nowMs);
       this.#arm(nowMs);
     }
     return this.#unreadMs + this.#lateMs(nowMs);
@@ -59,7 +59,7 @@ export class LoopStalls {
   #arm(nowMs: MonotonicMs): void {
     if (this.#ticker !== undefined && nowMs - this.#requestMs > idleAfterMs) {
       this.#dueMs = null;
-      this.#timer = this.#ticker.share(() => this.#look(this.#clock.monotonicMs()));
+      this.#timer = this.#ticker.share(() => this.#detectStall(this.#clock.monotonicMs()));
     } else {
       this.#dueMs = nowMs + this.#intervalMs;
       this.#timer = this.#clock.setTimer(this.#intervalMs, this.#fired);
@@ -68,11 +68,11 @@ export class LoopStalls {
 
   readonly #fired = (): void => {
     const nowMs = this.#clock.monotonicMs();
-    this.#look(nowMs);
+    this.#detectStall(nowMs);
     this.#arm(nowMs);
   };
 
-  #look(nowMs: MonotonicMs): void {
+  #detectStall(nowMs: MonotonicMs): void {
     const lateMs = this.#lateMs(nowMs);
     if (lateMs === 0) return;
     this.#stalls.add(nowMs - lateMs, nowMs);

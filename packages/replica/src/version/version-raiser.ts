@@ -23,7 +23,7 @@ export type RaiseReason = 'request' | 'new-cluster' | 'time';
 export type AwaitedRaise = { readonly awaitsRaise: boolean };
 
 /** The longest time between two looks of a leader whose release understands a higher version, in milliseconds. */
-const lookIntervalMaxMs = 10_000;
+const checkIntervalMaxMs = 10_000;
 
 /** The leader's part: it raises the cluster version when every member understands a higher one, and gives the timeline its id. */
 export class VersionRaiser {
@@ -32,7 +32,7 @@ export class VersionRaiser {
   readonly #alarm: AwaitedRaise;
   /** Since when this leader has seen nothing that stands against a raise. */
   #possibleSince: { readonly term: Term; readonly ms: MonotonicMs } | null = null;
-  #nextLookMs: MonotonicMs;
+  #nextCheckMs: MonotonicMs;
   /** The last raise that this member has appended, so that members which ask together share it. */
   #proposed: { readonly term: Term; readonly version: number } | null = null;
   /** Resolved by the next tick or applied batch, if somebody waits. */
@@ -42,7 +42,7 @@ export class VersionRaiser {
     this.#alarm = alarm;
     this.#driver = driver;
     this.#policy = policy;
-    this.#nextLookMs = driver.clock.monotonicMs() + this.#lookIntervalMs;
+    this.#nextCheckMs = driver.clock.monotonicMs() + this.#checkIntervalMs;
   }
 
   /** Whether the cluster has the highest version to which this release can raise it. */
@@ -108,9 +108,9 @@ export class VersionRaiser {
 
   ticked(nowMs: MonotonicMs): void {
     this.progressed();
-    if (this.#driver.core.role !== 'leader' || this.#nextLookMs === Infinity) return;
-    const isDue = !this.isDone && !this.#policy.isHeld && nowMs >= this.#nextLookMs;
-    if (isDue || this.lacksHistoryId) void this.#look(nowMs);
+    if (this.#driver.core.role !== 'leader' || this.#nextCheckMs === Infinity) return;
+    const isDue = !this.isDone && !this.#policy.isHeld && nowMs >= this.#nextCheckMs;
+    if (isDue || this.lacksHistoryId) void this.#raiseIfPossible(nowMs);
   }
 
   /** Called when entries were applied, and when the member stops. */
@@ -124,19 +124,19 @@ export class VersionRaiser {
     return Math.max(this.#driver.store.versions.formatVersion + 1, firstRaisedVersion);
   }
 
-  get #lookIntervalMs(): number {
-    return Math.min(this.#policy.delayMs, lookIntervalMaxMs);
+  get #checkIntervalMs(): number {
+    return Math.min(this.#policy.delayMs, checkIntervalMaxMs);
   }
 
-  async #look(nowMs: MonotonicMs): Promise<void> {
-    this.#nextLookMs = Infinity;
+  async #raiseIfPossible(nowMs: MonotonicMs): Promise<void> {
+    this.#nextCheckMs = Infinity;
     try {
       await this.raise('time', { deadlineMs: nowMs + 5 * this.#driver.electionTimeoutMs });
     } catch (error) {
       if (!(error instanceof ReplicaError)) this.#driver.fail(error);
       this.#driver.logger.debug({ err: error }, 'could not raise the cluster version yet');
     }
-    this.#nextLookMs = nowMs + this.#lookIntervalMs;
+    this.#nextCheckMs = nowMs + this.#checkIntervalMs;
   }
 
   #obstacle({ id, announced }: MemberVersion, reason: RaiseReason): string | null {

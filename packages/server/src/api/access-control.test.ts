@@ -336,7 +336,7 @@ test('a member that has started serves no call before it knows whether users mus
   access.close();
 });
 
-test('a stranger is served by a member that has yet to learn that authentication is off', async () => {
+test('an unauthenticated caller is served by a member that has yet to learn that authentication is off', async () => {
   await using member = await GuardedMember.open();
   const { client, member: solo } = member.frontend;
   const { promise, resolve } = Promise.withResolvers<void>();
@@ -380,7 +380,7 @@ test('a member that learns during a call that users must log in identifies the c
   );
 });
 
-test('the request of a stranger is not decoded', async () => {
+test('the request of an unauthenticated caller is not decoded', async () => {
   await using member = await GuardedMember.open();
   const { client } = member.frontend;
   const sendGarbage = async (path: string, login?: Login): Promise<string> => {
@@ -395,7 +395,7 @@ test('the request of a stranger is not decoded', async () => {
   }
 });
 
-test('a member without a leader serves what it can to users, and tells strangers to log in if it is sure', async () => {
+test('a member without a leader serves what it can to users, and tells unauthenticated callers to log in if it is sure', async () => {
   await using member = await GuardedMember.open();
   const { client, member: solo } = member.frontend;
   solo.failure = new ReplicaError('no-leader', 'there is none');

@@ -119,8 +119,8 @@ test('the lease of a put with a time to live ends even if the answer to the put 
     { $case: 'txn', txn: TxnRequest.create({ success }) },
     { $case: 'putWithTtl', putWithTtl: { put: again, ttl: 60 } },
   ];
-  const entries = bodies.map((body, place) => {
-    return { index: place + 1, term: 7, data: encodeCommand({ requestId: undefined, body }) };
+  const entries = bodies.map((body, position) => {
+    return { index: position + 1, term: 7, data: encodeCommand({ requestId: undefined, body }) };
   });
   const results = store.apply(entries);
   const outcome = results.at(-1)?.outcome;

@@ -38,7 +38,7 @@ test('a member publishes its name and its URLs', async () => {
   await publication.stop();
 });
 
-test('it repeats until it succeeds', async () => {
+test('it retries until it succeeds', async () => {
   const clock = new ManualClock();
   const member = new SoloMember(clock);
   member.failure = new ReplicaError('no-leader', 'nobody leads');
@@ -54,7 +54,7 @@ test('it repeats until it succeeds', async () => {
   assert.equal(clock.pendingTimers, 0);
 });
 
-test('an attempt that has waited long is repeated without a pause', async () => {
+test('an attempt that has waited long is retried without a pause', async () => {
   const clock = new ManualClock();
   const member = new SoloMember(clock);
   const gate = Promise.withResolvers<void>();
@@ -119,7 +119,7 @@ test('it can be stopped during an attempt and between attempts', async () => {
   assert.equal(clock.pendingTimers, 0);
 });
 
-test('it repeats after a failure of the disk, and reports it once', async () => {
+test('it retries after a failure of the disk, and reports it once', async () => {
   const clock = new ManualClock();
   const member = new SoloMember(clock);
   const logger = new RecordingLogger();

@@ -13,7 +13,7 @@ import {
 import { ReplicaError } from '@quorate/replica';
 import { TestFrontend } from '../testing/test-frontend.ts';
 
-/** Puts of keys with themselves as values, at consecutive places of a session. */
+/** Puts of keys with themselves as values, at consecutive sequence numbers of a client session. */
 function puts(session: bigint, firstSequence: number, ...names: readonly string[]): PutManyRequest {
   const keys = names.map((name) => new TextEncoder().encode(name));
   const sequences = keys.map((_, place) => firstSequence + place);

@@ -80,7 +80,7 @@ describe('a call with a session', () => {
     assert.equal(frontend.member.store.revision, 2);
   });
 
-  test('is refused if its place makes no sense', async () => {
+  test('is refused if its sequence number makes no sense', async () => {
     await using frontend = await TestFrontend.open();
     const session = await open(frontend);
     const wrong = [

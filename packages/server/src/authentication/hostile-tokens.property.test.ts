@@ -13,7 +13,7 @@ import { JwtTokens } from './jwt-tokens.ts';
 const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 300);
 const clock = new ManualClock();
 
-describe('whatever a stranger sends as a token, nobody is logged in', () => {
+describe('whatever an unauthenticated caller sends as a token, nobody is logged in', () => {
   let directory: string;
   const members: Tokens[] = [];
 

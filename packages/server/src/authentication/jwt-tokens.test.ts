@@ -112,8 +112,8 @@ describe('JSON Web Tokens', () => {
     assert.deepEqual(member.verify(token), claims);
     await clock.advance(2_000);
     assert.equal(member.verify(token), null);
-    const stranger = await open('sign-method=RS256,pub-key=@rsa.pub');
-    assert.equal(await stranger.verify(token), null);
+    const outsider = await open('sign-method=RS256,pub-key=@rsa.pub');
+    assert.equal(await outsider.verify(token), null);
   });
 
   test('tokens with another method, without a claim or with a strange one are refused', async () => {
@@ -160,9 +160,9 @@ describe('JSON Web Tokens', () => {
     for (const [text, message] of Object.entries(refused)) {
       await assert.rejects(open(text), { code: 'unusable-token-key', message }, text);
     }
-    const stranger = generateKeyPairSync('ed25519').publicKey;
-    await save('stranger.pub', stranger.export({ type: 'spki', format: 'pem' }));
-    await assert.rejects(open('sign-method=EdDSA,priv-key=@ed.key,pub-key=@stranger.pub'), {
+    const outsider = generateKeyPairSync('ed25519').publicKey;
+    await save('outsider.pub', outsider.export({ type: 'spki', format: 'pem' }));
+    await assert.rejects(open('sign-method=EdDSA,priv-key=@ed.key,pub-key=@outsider.pub'), {
       message: /do not belong together/,
     });
   });

@@ -10,7 +10,7 @@ import { anyText } from './value-type.ts';
 import { YamlEntries, type YamlEntry } from './yaml-entries.ts';
 
 /**
- * The parsed configuration file: the value and the place of each key, and the problems. Keys in sections of etcd's
+ * The parsed configuration file: the value and the location of each key, and the problems. Keys in sections of etcd's
  * files have the names of etcd's flags.
  */
 export type ConfigurationFile = {

@@ -12,7 +12,7 @@ export type GivenValues = {
   readonly file: ConfigurationFile;
 };
 
-/** One value for an option, as it was written. `source` names its place in messages. */
+/** One value for an option, as it was written. `source` names its location in messages. */
 export type GivenValue = { readonly source: string } & (
   | { readonly kind: 'flag' | 'variable' | 'etcd-variable'; readonly written: string }
   | { readonly kind: 'file'; readonly written: unknown }

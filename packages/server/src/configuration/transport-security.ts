@@ -47,7 +47,7 @@ type FileKey = Extract<OptionKey, `${string}File`>;
 type UrlKey = FrontOption | 'listenPeerUrls';
 
 /** The options for one kind of connections. */
-type Side = {
+type SecurityOptionNames = {
   readonly own: readonly [FileKey, FileKey];
   readonly calling: readonly [FileKey, FileKey] | null;
   readonly automatic: 'autoTls' | 'peerAutoTls';
@@ -58,7 +58,7 @@ type Side = {
   readonly allowedNames: 'clientCertAllowedCn' | 'peerCertAllowedCn';
 };
 
-export const clientSide: Side = {
+export const clientSide: SecurityOptionNames = {
   own: ['certFile', 'keyFile'],
   calling: null,
   automatic: 'autoTls',
@@ -69,7 +69,7 @@ export const clientSide: Side = {
   allowedNames: 'clientCertAllowedCn',
 };
 
-export const peerSide: Side = {
+export const peerSide: SecurityOptionNames = {
   own: ['peerCertFile', 'peerKeyFile'],
   calling: ['peerClientCertFile', 'peerClientKeyFile'],
   automatic: 'peerAutoTls',
@@ -100,7 +100,7 @@ export type StatedUrls = { readonly [Key in UrlKey]?: readonly string[] };
  * certificate is missing, or if one of the URLs has no TLS although it must: see `plaintextRefusal`.
  */
 export function transportSecurity(
-  side: Side,
+  side: SecurityOptionNames,
   stated: StatedOptions,
   urls: StatedUrls,
   problems: Problem[],
@@ -174,7 +174,7 @@ export function exposedUrls(urls: StatedUrls): readonly (readonly [UrlKey, strin
 }
 
 /** The stated options that demand something of the certificate of a caller. */
-export function checksOfCallers(side: Side, stated: StatedOptions): readonly OptionKey[] {
+export function checksOfCallers(side: SecurityOptionNames, stated: StatedOptions): readonly OptionKey[] {
   return [side.demand, side.revocations, side.allowedHosts, side.allowedNames].filter(
     (option) => !isUnset(stated[option]),
   );

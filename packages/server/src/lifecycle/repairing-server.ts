@@ -126,7 +126,7 @@ export class RepairingServer implements RunningServer {
   }
 }
 
-/** Starts a second time if the first start has set a damaged state machine aside, or has found a loss. */
+/** Starts a second time if the first start has quarantined a damaged state machine, or has found a loss. */
 async function startRepaired(
   start: Start,
   { logger, signal, lossOf }: RepairingServerOptions,

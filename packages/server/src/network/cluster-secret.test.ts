@@ -14,7 +14,7 @@ import { carryCertifiedName, certifiedNameOf } from './tls/certified-name.ts';
 import { TestCredentials } from './tls/testing/test-credentials.ts';
 
 const [old, next] = [ClusterSecret.create(), ClusterSecret.create()];
-const fileAuthority = CertificateAuthority.create();
+const fileCa = CertificateAuthority.create();
 
 /** One port of a member. It answers each message with what it knows of the caller. */
 async function openPort(
@@ -25,7 +25,7 @@ async function openPort(
   const files = await TestCredentials.create(context);
   const { clock, logger } = files;
   await files.write('secret', secret.reveal());
-  await files.write('ca.crt', fileAuthority.certificate);
+  await files.write('ca.crt', fileCa.certificate);
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
@@ -98,13 +98,13 @@ test('the peer port refuses another secret, no certificate and that of a client'
   assert.equal(await ask(call(next.authority().issueMember(identity))), 'refused');
   assert.equal(await ask(call()), 'refused');
   assert.equal(await ask(call(old.authority().issueClient('n1'))), 'refused');
-  assert.equal(await ask(call(fileAuthority.issueMember(identity))), 'user null');
+  assert.equal(await ask(call(fileCa.issueMember(identity))), 'user null');
 });
 
 test('the client port takes the user from certificates of the secret, and from no others', async (context) => {
   const { call } = await openPort(context, old, 'acceptClients');
   assert.equal(await ask(call(old.authority().issueClient('root'))), 'user root');
-  assert.equal(await ask(call(fileAuthority.issueClient('root'))), 'user null');
+  assert.equal(await ask(call(fileCa.issueClient('root'))), 'user null');
   assert.equal(await ask(call(next.authority().issueClient('root'))), 'refused');
   assert.equal(await ask(call()), 'refused');
 });
@@ -140,7 +140,7 @@ test('the connections of a dropped secret end in both directions, and others sta
 
 test('a dropped secret is refused although the file of trusted CAs has its CA', async (context) => {
   const [member, stolen] = [await openPort(context, old), await openPort(context, old)];
-  await member.files.write('ca.crt', fileAuthority.certificate + old.authority().certificate);
+  await member.files.write('ca.crt', fileCa.certificate + old.authority().certificate);
   await member.use(next);
   await stolen.use(old, next);
   assert.equal(await ask(stolen.links.dial(member.url)), 'refused');

@@ -14,7 +14,7 @@ export type AuditLogOptions = {
 /** Lines that wait for the disk, in characters. As many again may be on their way. */
 const waitingMaxLength = 8 * 1024 * 1024;
 
-/** The time after which a failed write is repeated. */
+/** The time after which a failed write is retried. */
 const retryMs = 1_000;
 
 /**

@@ -78,7 +78,7 @@ for (const [name, mishap] of Object.entries(mishaps)) {
   });
 }
 
-test('nothing is set aside in a replaced directory, even before the next check', async (t) => {
+test('nothing is quarantined in a replaced directory, even before the next check', async (t) => {
   const { path, directory } = await openDirectory(t);
   await replaceByCopy(path);
   await assert.rejects(directory.setAsideState(), /is not the one that the member has opened/);

@@ -104,7 +104,7 @@ export class GuardedFileSystem implements FileSystem {
 
   async rename(from: string, to: string): Promise<void> {
     await this.#beforeChange(to);
-    // The member itself sets a damaged state aside, and a check may run meanwhile.
+    // The member itself quarantines a damaged state, and a check may run meanwhile.
     this.#forget(from);
     await this.#inner.rename(from, to);
     this.#forget(from);

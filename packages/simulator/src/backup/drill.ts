@@ -58,8 +58,8 @@ export async function perform(task: Task, opening: Promise<BackupReader>): Promi
         state: null,
       };
     }
-    await using aside = await reader.openStore(moment, strictObserver);
-    const { store } = aside;
+    await using scratchStore = await reader.openStore(moment, strictObserver);
+    const { store } = scratchStore;
     const { kvs } = store.range(rangeRequest({ key: toBytes('\0'), rangeEnd: toBytes('\0') }), thisMember);
     const keys = new Map(kvs.map((kv) => [toText(kv.key), describeState(kv)]));
     const entry = moment.rest === null ? { index: store.appliedIndex, digest: store.digest() } : null;

@@ -1,7 +1,13 @@
 import { BackupError, BucketError, type Span } from '@quorate/backup/internal';
 import { BackupReader } from '@quorate/backup/internal/reader';
 import { compare, operation, QuorateError } from '@quorate/client';
-import { type Past, pastInHistory, pastInStore, Undo, UndoJournal } from '@quorate/client/internal/undo';
+import {
+  type TargetState,
+  pastInHistory,
+  targetStateInStore,
+  Undo,
+  UndoJournal,
+} from '@quorate/client/internal/undo';
 import { thisMember } from '@quorate/kv';
 import { kvService } from '@quorate/protocol/internal';
 import { openMemoryReader } from '@quorate/replica/testing/plain-backup';
@@ -20,11 +26,11 @@ export type Mistake = {
   /** The revisions of the right keys, and of the mistake. */
   readonly good: number;
   readonly bad: number;
-  /** The cluster's revision each time that a run needed the past. */
+  /** The cluster's revision each time that a run needed the target state. */
   readonly plannedAt: number[];
   /** A key that someone else has written since the last plan was made. */
   foreignKey: string | null;
-  /** `lost`: neither the cluster nor the backup had the past. */
+  /** `lost`: neither the cluster nor the backup had the target state. */
   end: { readonly revision: number; readonly isResumed: boolean; readonly source: string } | 'lost' | null;
 };
 
@@ -149,7 +155,7 @@ export class Undoer {
     const { name, client, trace } = program;
     const rules = { origin: '', limit: 0, makePermanent: false, newTtlSeconds: 0, includesJobs: false };
     const request = { prefix: toBytes(mistake.prefix), to: { revision: mistake.good }, ...rules };
-    const source = { open: () => this.#openPast(program, mistake) };
+    const source = { open: () => this.#openTargetState(program, mistake) };
     trace.story(name, `undoes ${mistake.prefix} to revision ${mistake.good}`);
     try {
       await using undo = await Undo.prepare({ client, call: {} }, journal, request, source);
@@ -165,7 +171,7 @@ export class Undoer {
   }
 
   /** Sometimes it asks the backup at once, because many runs compact nothing. */
-  async #openPast({ client, process, random }: Program, mistake: Mistake): Promise<Past> {
+  async #openTargetState({ client, process, random }: Program, mistake: Mistake): Promise<TargetState> {
     mistake.plannedAt.push(this.#trueTimes.revision);
     mistake.foreignKey = null;
     const prefix = toBytes(mistake.prefix);
@@ -185,6 +191,6 @@ export class Undoer {
       return new BackupReader(reader.source, reader.catalog, { chain }).locate(target);
     });
     const { store } = await reader.openStore(located, strictObserver);
-    return pastInStore(prefix, moment, async (request) => store.range(request, thisMember));
+    return targetStateInStore(prefix, moment, async (request) => store.range(request, thisMember));
   }
 }

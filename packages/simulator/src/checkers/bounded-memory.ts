@@ -4,7 +4,7 @@ import type { MemberIdentity, Report, RunObserver } from '../cluster/run-observe
 import type { PlanLimits } from '../plan/plan.ts';
 
 /** The queues that are checked. */
-type Backlog = Pick<ReplicaMeasures, 'pendingWrites' | 'pendingReads' | 'inputs' | 'unwrittenBytes'>;
+type QueueLengths = Pick<ReplicaMeasures, 'pendingWrites' | 'pendingReads' | 'inputs' | 'unwrittenBytes'>;
 
 /** Checks that no queue of a member grows beyond its limit. */
 export class BoundedMemory implements RunObserver {
@@ -55,7 +55,7 @@ export class BoundedMemory implements RunObserver {
   }
 
   /** Checks the queues outside of the core. */
-  observeBacklog(member: MemberIdentity, backlog: Backlog): void {
+  observeBacklog(member: MemberIdentity, backlog: QueueLengths): void {
     this.#hold(member, 'unanswered writes', backlog.pendingWrites, this.#limits.pendingProposalsMax);
     this.#hold(member, 'unanswered reads', backlog.pendingReads, this.#limits.pendingReadsMax);
     // Inputs of the member itself, such as the end of a write, are never dropped, but there are few of them.

@@ -208,7 +208,7 @@ export class Cluster {
    * Stops removed members that may never learn of their removal: half of their former peers are gone, or they do not
    * run, so that their peers are not known.
    */
-  retireStrangers(): void {
+  retireUnknownMembers(): void {
     const { usable } = this;
     const canLearn = ({ acquaintances }: SimulatedMember): boolean =>
       usable.filter(({ identity }) => acquaintances.includes(identity.id)).length * 2 > acquaintances.length;

@@ -453,7 +453,7 @@ export class SimulatedMember {
     this.#parts.audience.memberStarted(this.identity, replica);
     replica.failed
       .then(async (error) => {
-        // No crash may come before the member has set aside its damaged data.
+        // No crash may come before the member has quarantined its damaged data.
         if (isStateDamage(error)) await replica.close();
         this.#endedItself(process, 'running', error);
       })

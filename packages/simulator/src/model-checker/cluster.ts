@@ -15,7 +15,7 @@ import { type BoundedKind, type Used, usedMax, useOne, usedOf } from './used.ts'
  *
  * The network is a set of messages, each of which may arrive at any time or never. With unlimited duplicates a message
  * stays in the set, else it is removed when it arrives for the last time. Forwarded commands, their refusals and
- * forwarded reads are always removed, because a transport must not repeat them.
+ * forwarded reads are always removed, because a transport must not duplicate them.
  */
 export type Cluster = {
   readonly members: readonly MemberRow[];
@@ -273,8 +273,8 @@ export class ClusterModel {
 /** All non-empty sets of this many members. */
 function subsetsOf(members: number): readonly (readonly MemberId[])[] {
   return Array.from({ length: 2 ** members - 1 }, (_, bits) =>
-    Array.from({ length: members }, (__, place) => toMemberId(BigInt(place + 1))).filter(
-      (___, place) => ((bits + 1) >>> place) & 1,
+    Array.from({ length: members }, (__, index) => toMemberId(BigInt(index + 1))).filter(
+      (___, index) => ((bits + 1) >>> index) & 1,
     ),
   );
 }
@@ -284,7 +284,7 @@ function passTime(cluster: Cluster): Outcome {
 }
 
 /**
- * A forwarded read must not be repeated: a leader would queue each copy, so that the number of states would be
+ * A forwarded read must not be duplicated: a leader would queue each copy, so that the number of states would be
  * infinite.
  */
 function mayRepeat(type: Message['type']): boolean {
@@ -299,9 +299,9 @@ function changeNetwork(
   let changed = consumed < 0 ? network : network.filter((number) => number !== consumed);
   for (const number of sent) {
     if (changed.includes(number)) continue;
-    let place = changed.length;
-    while (place > 0 && (changed[place - 1] ?? 0) > number) place--;
-    changed = changed.toSpliced(place, 0, number);
+    let index = changed.length;
+    while (index > 0 && (changed[index - 1] ?? 0) > number) index--;
+    changed = changed.toSpliced(index, 0, number);
   }
   return changed;
 }

@@ -25,12 +25,12 @@ export class FingerprintSet {
 
   #insert(low: number, high: number): boolean {
     const mask = this.#low.length - 1;
-    for (let place = (low ^ Math.imul(high, 0x9e3779b1)) & mask; ; place = (place + 1) & mask) {
-      const presentLow = this.#low[place];
-      const presentHigh = this.#high[place];
+    for (let index = (low ^ Math.imul(high, 0x9e3779b1)) & mask; ; index = (index + 1) & mask) {
+      const presentLow = this.#low[index];
+      const presentHigh = this.#high[index];
       if (presentLow === 0 && presentHigh === 0) {
-        this.#low[place] = low;
-        this.#high[place] = high;
+        this.#low[index] = low;
+        this.#high[index] = high;
         return true;
       }
       if (presentLow === low && presentHigh === high) return false;
@@ -42,9 +42,9 @@ export class FingerprintSet {
     const high = this.#high;
     this.#low = new Int32Array(low.length * 2);
     this.#high = new Int32Array(low.length * 2);
-    for (let place = 0; place < low.length; place++) {
-      const oneLow = low[place] ?? 0;
-      const oneHigh = high[place] ?? 0;
+    for (let index = 0; index < low.length; index++) {
+      const oneLow = low[index] ?? 0;
+      const oneHigh = high[index] ?? 0;
       if (oneLow !== 0 || oneHigh !== 0) this.#insert(oneLow, oneHigh);
     }
   }

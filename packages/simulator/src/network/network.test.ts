@@ -130,7 +130,7 @@ describe('the network', () => {
     assert.deepEqual(both.hosts[0].heard, ['n2 unreachable']);
   });
 
-  test('repeats and reorders messages, but never repeats a command', async () => {
+  test('duplicates and reorders messages, but never duplicates a command', async () => {
     const both = new TwoHosts({ duplicateChance: 0.5, reorderChance: 0.5 });
     await both.pass(50);
     for (const number of numbers) {

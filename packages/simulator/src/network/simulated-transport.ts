@@ -16,7 +16,7 @@ import {
 } from '@quorate/replica';
 import type { Connection } from './connection.ts';
 import type { VersionTalk } from './version-talk.ts';
-import type { AnswerParcel, CallParcel, Side, Endpoint } from './wire.ts';
+import type { AnswerParcel, CallParcel, WireEnd, Endpoint } from './wire.ts';
 
 /** What the server's transport answers to a call of a later release. */
 const unknownCall = {
@@ -33,7 +33,7 @@ export type NetworkSide = {
 };
 
 /** The transport of one process. */
-export class SimulatedTransport implements PeerTransport, Side {
+export class SimulatedTransport implements PeerTransport, WireEnd {
   readonly #network: NetworkSide;
   readonly #calls: PeerCalls;
   readonly #talk: VersionTalk | undefined;

@@ -47,7 +47,7 @@ export type AnswerParcel = {
 };
 
 /** The transport of a process, as other processes use it. */
-export interface Side {
+export interface WireEnd {
   /** The log index of the last configuration that the process knows as committed. */
   readonly asOf: LogIndex;
   /** Whether the process accepts a caller that knows the configuration at index `asOf`. */
@@ -78,7 +78,7 @@ export type Wire = {
   /** The running process on a host, or null. */
   readonly endpointAt: (host: number) => Endpoint | null;
   /** The transport of a process, or null if it has left the network. */
-  readonly sideOf: (endpoint: Endpoint) => Side | null;
+  readonly sideOf: (endpoint: Endpoint) => WireEnd | null;
   /** Called when a process has connected to a member. */
   readonly reached: (from: Endpoint, to: MemberId) => void;
   /** Called with every parcel that a member sends, even if it gets lost. */

@@ -112,11 +112,11 @@ class FaultDrawer {
       case 'disk-stall':
         return { atMs, kind, target: this.#target(), forMs: this.#lengthMs() };
       case 'slow-disk':
-        return { atMs, kind, target: this.#target(), syncMs: this.#hitchMs(), forMs: this.#illnessMs() };
+        return { atMs, kind, target: this.#target(), syncMs: this.#hitchMs(), forMs: this.#impairmentMs() };
       case 'stutter': {
         const stopMs = this.#hitchMs();
         const everyMs = Math.ceil(stopMs * random.pick([1.25, 2, 4]));
-        return { atMs, kind, target: this.#target(), stopMs, everyMs, forMs: this.#illnessMs() };
+        return { atMs, kind, target: this.#target(), stopMs, everyMs, forMs: this.#impairmentMs() };
       }
       case 'leader-link':
         return members < 2 ? null : { atMs, kind, forMs: this.#lengthMs() };
@@ -236,7 +236,7 @@ class FaultDrawer {
   }
 
   /** Long enough for a leader to notice that it is slow. */
-  #illnessMs(): number {
+  #impairmentMs(): number {
     return this.#setting.electionTimeoutMs * this.#random.between(2, 10);
   }
 

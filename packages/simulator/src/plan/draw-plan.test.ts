@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { features } from './draw-features.ts';
 import { drawPlan } from './draw-plan.ts';
 import { slipKinds } from './draw-slips.ts';
-import { illnessKinds, scheduledFaultKinds } from './fault.ts';
+import { impairmentKinds, scheduledFaultKinds } from './fault.ts';
 import { fixedSeeds } from './testing/fixed-seeds.ts';
 import type { RunPlan } from './plan.ts';
 
@@ -36,7 +36,7 @@ test('the fixed seeds draw everything between them', () => {
       'segments',
     ],
     ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 2', 'version 3'],
-    [...scheduledFaultKinds, ...illnessKinds, 'mode', 'raise'],
+    [...scheduledFaultKinds, ...impairmentKinds, 'mode', 'raise'],
     ['hidden members', 'followed members', 'overload', 'wandering links', 'bulk'],
     [
       ...slipKinds,

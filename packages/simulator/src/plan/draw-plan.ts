@@ -9,7 +9,7 @@ import {
   constantFaultKinds,
   faultKinds,
   type FaultKind,
-  illnessKinds,
+  impairmentKinds,
   scheduledFaultKinds,
 } from './fault.ts';
 import {
@@ -164,7 +164,7 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
       members + spares,
       kinds.size > 0,
     ),
-    faults: [...scheduledFaultKinds, ...illnessKinds]
+    faults: [...scheduledFaultKinds, ...impairmentKinds]
       .filter((kind) => kinds.has(kind) && isPromised(kind, reads, leases, kinds))
       .flatMap((kind) => drawFaults(kind, setting, seededRandom(seed, `plan.faults.${kind}`)))
       .concat(
@@ -329,10 +329,10 @@ function drawSwarm(seed: number, choices: PlanChoices, isMixed: boolean): Swarm 
   const isFocused = random.chance(0.3) && allowed.length > 0;
   const focused = random.shuffled(choices.faults ?? usual).slice(0, random.between(1, 3));
   const drawn = isFocused ? focused : broad.filter((kind) => allowed.includes(kind));
-  // A leader shows that it is ill only while it stays, so these kinds are as frequent in calm runs as in wild ones.
-  const ill = seededRandom(seed, 'plan.illnesses');
-  const illnesses = illnessKinds.filter((kind) => ill.chance(0.2) && allowed.includes(kind));
-  const chosen = choices.allFaults === true ? allowed : [...drawn, ...illnesses];
+  // A leader shows that it is unhealthy only while it stays, so these kinds are as frequent in calm runs as in wild ones.
+  const unhealthy = seededRandom(seed, 'plan.illnesses');
+  const impairments = impairmentKinds.filter((kind) => unhealthy.chance(0.2) && allowed.includes(kind));
+  const chosen = choices.allFaults === true ? allowed : [...drawn, ...impairments];
   const kinds = new Set(chosen.filter((kind) => choices.calm?.includes(kind) !== true));
   const intensity = isFocused && choices.allFaults !== true ? random.pick([1, 2, 4]) : 1;
   if (isMixed && allowed.includes('membership') && random.chance(0.4)) kinds.add('membership');

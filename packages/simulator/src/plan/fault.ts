@@ -203,8 +203,8 @@ export const scheduledFaultKinds = [
   'accusation',
 ] as const satisfies readonly Fault['kind'][];
 
-/** Faults that also happen at single times. They leave a member ill, but at work. */
-export const illnessKinds = [
+/** Faults that also happen at single times. They leave a member unhealthy, but at work. */
+export const impairmentKinds = [
   'slow-disk',
   'stutter',
   'leader-link',
@@ -220,10 +220,10 @@ export const constantFaultKinds = [
   'clock-drift',
 ] as const;
 
-export const faultKinds = [...scheduledFaultKinds, ...illnessKinds, ...constantFaultKinds] as const;
+export const faultKinds = [...scheduledFaultKinds, ...impairmentKinds, ...constantFaultKinds] as const;
 
 export type FaultKind = (typeof faultKinds)[number];
-export type ScheduledFaultKind = (typeof scheduledFaultKinds | typeof illnessKinds)[number];
+export type ScheduledFaultKind = (typeof scheduledFaultKinds | typeof impairmentKinds)[number];
 
 /** A fault in one line, for the story of a run. */
 export function faultText(fault: Fault): string {

@@ -137,7 +137,7 @@ export type VersionPlan = {
   readonly joining: readonly Release[];
 };
 
-/** What the members do about an ill leader. See `ReplicaOptions.health`. Releases below version 3 do nothing. */
+/** What the members do about an unhealthy leader. See `ReplicaOptions.health`. Releases below version 3 do nothing. */
 export type HealthPlan = {
   /** Null: followers wait for the whole election timeout. */
   readonly silenceMinMs: number | null;

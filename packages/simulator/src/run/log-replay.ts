@@ -25,7 +25,7 @@ import { keysAtStake, type UnrecordedOperation, unrecordedOperation } from './un
 export class LogReplay {
   /** The state machine after the last entry. */
   readonly store = Store.open(new MemoryEngine());
-  /** The requests in the order of the log, without those of sessions, which may be repeated. */
+  /** The requests in the order of the log, without those of sessions, which may be retried. */
   readonly requests: { readonly member: bigint; readonly sequence: number; readonly index: number }[] = [];
   /** The revision after each entry. */
   readonly revisions: number[] = [];
@@ -115,7 +115,7 @@ export class LogReplay {
     // The expiry comes from a deposed leader and has no effect: the lease still has its keys.
     const endedKeys = keysAtStake(this.#single, body).length > 0 ? [] : atStake;
     const byNobody = unrecordedOperation(body, answer, endedKeys);
-    // A repetition in a session gets the first answer, and must change nothing.
+    // A retry in a session gets the first answer, and must change nothing.
     if (byNobody !== null && this.#single.revision > revision) this.unrecorded.push(byNobody);
     if (body.$case === 'compaction' && command.author === thisMember) {
       this.#noteCompaction(body, answer);

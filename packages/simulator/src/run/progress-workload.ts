@@ -15,7 +15,7 @@ const renewedTtlSeconds = 5;
 
 /**
  * A client that must be served while the faults last. All other workloads accept any outage, and the recovery is
- * checked only after the faults. So a cluster that stands still for as long as one member is ill passes those checks.
+ * checked only after the faults. So a cluster that stands still for as long as one member is unhealthy passes those checks.
  */
 export class ProgressWorkload implements Workload {
   figures: ProgressFigures | null = null;
@@ -83,7 +83,7 @@ export class ProgressWorkload implements Workload {
     trace.detail(name, () => `put ${count} took ${(this.#nowMs - put.askedMs).toFixed(1)} ms`);
   }
 
-  /** Whether most members have this lease. An ill one may lag behind. */
+  /** Whether most members have this lease. An unhealthy one may lag behind. */
   #hasMajority(lease: bigint): boolean {
     const { usable } = this.#parts.cluster;
     const holders = usable.filter(({ store }) => [...(store?.leases() ?? [])].some(({ id }) => id === lease));

@@ -334,7 +334,7 @@ class Run {
     }
     for (const workload of this.#workloads) workload.stop();
     this.#injector.stop();
-    this.#cluster.retireStrangers();
+    this.#cluster.retireUnknownMembers();
     this.#upgrades.stop();
     this.#recovery = new Recovery({
       kernel: this.#kernel,

@@ -2,7 +2,7 @@ import { planWith, repeat, type Scenario } from './scenario.ts';
 
 /**
  * A damaged snapshot. A bit changes in the snapshot file that a member needs for its start. With Consul and rqlite, an
- * operator must delete the data of such a member. Here the member must set the file aside, and get its state machine
+ * operator must delete the data of such a member. Here the member must quarantine the file, and get its state machine
  * from another member.
  */
 export const damagedSnapshot: Scenario = {

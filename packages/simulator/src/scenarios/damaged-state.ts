@@ -1,7 +1,7 @@
 import { planWith, repeat, type Scenario } from './scenario.ts';
 
 /**
- * Damaged data of the state machine, at one member after the other. Each member must set its data aside, and restore
+ * Damaged data of the state machine, at one member after the other. Each member must quarantine its data, and restore
  * the state machine from its log and, if the log is compacted, from a snapshot of another member.
  */
 export const damagedState: Scenario = {

@@ -34,10 +34,10 @@ export const leaderPriority: Scenario = {
 };
 
 /**
- * The disk of the preferred member is slow three times. It gives way and rests for 30 s, leads again, and gives way for
+ * The disk of the preferred member is slow three times. It hands over leadership and rests for 30 s, leads again, and hands over for
  * 60 s. When that rest ends it is slow once more, and so is passed over.
  */
-export const illFavourite: Scenario = {
+export const unhealthyFavourite: Scenario = {
   name: 'ill-favourite',
   plan: (seed) => {
     const slow = (atMs: number, forMs: number) =>

@@ -7,11 +7,11 @@ import { downtimeScenarios } from './expiry-in-downtime.ts';
 import { followerAfterCompaction } from './follower-after-compaction.ts';
 import { fullQuota } from './full-quota.ts';
 import { halfWrittenSnapshot } from './half-written-snapshot.ts';
-import { illLeaderScenarios } from './ill-leader.ts';
+import { unhealthyLeaderScenarios } from './unhealthy-leader.ts';
 import { interruptedInstall } from './interrupted-install.ts';
 import { laggingFollower } from './lagging-follower.ts';
 import { largeState } from './large-state.ts';
-import { illFavourite, leaderPriority } from './leader-priority.ts';
+import { unhealthyFavourite, leaderPriority } from './leader-priority.ts';
 import { leaderChangeDuringTransfer } from './leader-change-during-transfer.ts';
 import { misdirectedRepair } from './misdirected-repair.ts';
 import { overloadScenarios } from './overload.ts';
@@ -51,10 +51,10 @@ export const scenarios: readonly Scenario[] = [
   fullQuota,
   overwrittenConfiguration,
   watchBacklog,
-  ...illLeaderScenarios,
+  ...unhealthyLeaderScenarios,
   ...steadyLeaderScenarios,
   leaderPriority,
-  illFavourite,
+  unhealthyFavourite,
   ...balancerScenarios,
   ...backupScenarios,
   ...downtimeScenarios,

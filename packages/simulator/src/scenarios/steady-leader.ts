@@ -45,7 +45,7 @@ const distantMembers: Scenario = {
 const lightLoad = { waitMaxMs: 3000, putEveryMs: 1000 };
 const afterHiccups = { durationMs: onsetMs + 16_000 };
 
-/** Trouble that no other leader would mend. There must be no election. */
+/** Trouble that no other leader would fix. There must be no election. */
 export const steadyLeaderScenarios: readonly Scenario[] = [
   // One follower misses the leader and campaigns. The other one hears the leader, and refuses the pre-vote. The link
   // comes back before the end, which must not disturb the leader either.

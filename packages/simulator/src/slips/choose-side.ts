@@ -4,13 +4,13 @@ import type { Volume } from './volume.ts';
 import type { VolumeRecord } from './volume-record.ts';
 
 /** The volumes with which a branch can run, and the acknowledged writes that it must then serve. */
-export type Side = { readonly volumes: readonly Volume[]; readonly writes: readonly string[] };
+export type BranchChoice = { readonly volumes: readonly Volume[]; readonly writes: readonly string[] };
 
 /**
  * Finds the volumes of the real branch, or of the longest other one. Null if there is no such branch, or if a majority of its members has
  * no usable volume, so that it needs a forced recovery.
  */
-export function chooseSide(judge: CopyJudge, keeps: 'real' | 'copies'): Side | null {
+export function chooseSide(judge: CopyJudge, keeps: 'real' | 'copies'): BranchChoice | null {
   const usable = [...judge.records]
     .filter(([, { isSetBack }]) => !isSetBack)
     .toSorted(([, one], [, other]) => other.committed.index - one.committed.index);

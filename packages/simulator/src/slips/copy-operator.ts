@@ -3,7 +3,7 @@ import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/pro
 import { ReplicaError } from '@quorate/replica';
 import type { OldCopies } from '../plan/draw-slips.ts';
 import { rootAuthor } from '../workload/root-author.ts';
-import { chooseSide, type Side } from './choose-side.ts';
+import { chooseSide, type BranchChoice } from './choose-side.ts';
 import type { CopyJudge } from './copy-judge.ts';
 import { HostControl } from './host-control.ts';
 import type { OperatorParts } from './operator.ts';
@@ -111,7 +111,7 @@ export class CopyOperator {
   }
 
   /** Starts the volumes of one side, and then the other hosts as they were. Replaces the members that cannot take part. */
-  async #keep({ volumes, writes }: Side, real: readonly Volume[]): Promise<void> {
+  async #keep({ volumes, writes }: BranchChoice, real: readonly Volume[]): Promise<void> {
     const { world, hosts, judge, client, backup } = this.#parts;
     world.trace.story('operator', `keeps the data of ${volumes.map(({ name }) => name).join(', ')}`);
     const rest = real

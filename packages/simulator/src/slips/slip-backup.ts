@@ -98,7 +98,7 @@ export class SlipBackup {
     { end }: Span,
   ): Promise<readonly string[]> {
     const reader = await this.#open({ clusterId, chain });
-    await using aside = await reader.openStore(
+    await using scratchStore = await reader.openStore(
       await reader.locate({ kind: 'index', index: end.index }),
       this.#world.slips.kind === 'old-copies' ? forkObserver : strictObserver,
     );
@@ -106,7 +106,7 @@ export class SlipBackup {
       who: `the backup ${name}`,
       clusterId,
       historyId,
-      keys: keysOf(aside.store),
+      keys: keysOf(scratchStore.store),
     });
   }
 }

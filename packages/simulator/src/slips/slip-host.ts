@@ -23,7 +23,7 @@ export interface VolumeWatcher {
   starts(volume: Volume, owner: Identity, host: SlipHost): readonly RunObserver[];
   /** That member has stopped itself. */
   stopped(volume: Volume, owner: Identity, error: Error): void;
-  /** The host is about to delete the data or to set it aside, because it has joined a cluster as a new member. */
+  /** The host is about to delete the data or to quarantine it, because it has joined a cluster as a new member. */
   replaces(volume: Volume, joined: Identity): void;
 }
 

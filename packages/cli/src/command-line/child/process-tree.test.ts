@@ -103,7 +103,7 @@ test('a tree has no process that the command has not started', async () => {
   await system.tree.remember();
   // A neighbour in the pipeline, an orphan of somebody else, and the service of an earlier command.
   system.start(21, 10).start(50, 1).start(51, 20);
-  // The mark was copied to the child of a stranger, and to an older process.
+  // The mark was copied to the child of an unrelated process, and to an older process.
   system.start(52, 50, { isMarked: true }).start(53, 1, { isMarked: true }, -6_000);
   // Its parent was an earlier process 31.
   system.start(54, 31, {}, -2_000);

@@ -52,7 +52,7 @@ export function addCerts(program: Command, cli: Invocation): void {
     .command('certs')
     .summary('create, renew, revoke and list TLS certificates')
     .description('Manages TLS certificates, if you have no certificate authority of your own.');
-  withAuthority(certs.command('create'))
+  withCa(certs.command('create'))
     .summary('create certificates for members and clients')
     .description(createDescription)
     .option(
@@ -64,13 +64,13 @@ export function addCerts(program: Command, cli: Invocation): void {
     .option('--days <n>', 'how long the certificates are valid (default: 365)')
     .option('--overwrite', 'replace existing keys and certificates')
     .action(async (options: CreateOptions) => create(options, cli));
-  withAuthority(certs.command('renew'))
+  withCa(certs.command('renew'))
     .summary('renew certificates')
     .description(renewDescription)
     .argument('[name...]', 'the members and clients')
     .option('--days <n>', 'how long the certificates are valid (default: 365, and 3650 for the CA)')
     .action(async (names: readonly string[], options: RenewOptions) => renew(names, options, cli));
-  withAuthority(certs.command('revoke'))
+  withCa(certs.command('revoke'))
     .summary('revoke certificates')
     .description(revokeDescription)
     .argument('[name...]', 'the members and clients')
@@ -88,7 +88,7 @@ function withDirectory(command: Command): Command {
     .option('--json', 'print JSON');
 }
 
-function withAuthority(command: Command): Command {
+function withCa(command: Command): Command {
   return withDirectory(command).option(
     '--cluster-secret-file <file>',
     'sign with this secret (default without ca.key: $QUORATE_CLUSTER_SECRET_FILE)',

@@ -52,7 +52,7 @@ export class LeaseKeeper {
     }
   }
 
-  /** Renews the lease, and repeats that after an outage while the lease surely lasts. Resolves to null when stopped. */
+  /** Renews the lease, and retries that after an outage while the lease surely lasts. Resolves to null when stopped. */
   async #renewWhileItLasts(): Promise<Renewal | null> {
     const { client, id, signal } = this.#options;
     for (let attempt = 1; ; attempt += 1) {

@@ -10,7 +10,7 @@ import { write } from '../output.ts';
 import { checkIdentity } from './identity-check.ts';
 import { lookAtReadiness } from './look-at-readiness.ts';
 import { answersItself, type Service, ServiceProbe } from './service.ts';
-import { isNamed, judgeStop, type Look, type Standing } from './stop-safety.ts';
+import { isNamed, judgeStop, type SafetyCheck, type Standing } from './stop-safety.ts';
 import type { StoppingPod } from './stopping-pod.ts';
 import { type Answer, Survey } from './survey.ts';
 
@@ -26,7 +26,7 @@ export type StopQuestion = {
 };
 
 /** `earlier` names the members that stop before this one. */
-type LookQuestion = StopQuestion & { readonly earlier: readonly string[] };
+type SafetyQuestion = StopQuestion & { readonly earlier: readonly string[] };
 
 const lookEveryMs = 500;
 /** The order of stopping pods is final only after a second. */
@@ -37,17 +37,17 @@ export async function awaitStopSafety(
   cli: Invocation,
   options: ConnectionOptions,
   question: StopQuestion,
-): Promise<Look> {
+): Promise<SafetyCheck> {
   const { which, waitMs, pod } = question;
   const untilMs = performance.now() + waitMs;
-  let last: Look | null = null;
+  let last: SafetyCheck | null = null;
   let told = '';
   let endpoints: string | undefined;
   for (;;) {
     const asked = endpoints === undefined ? options : { ...options, endpoints };
-    const lookWithout = async (earlier: readonly string[]): Promise<Look> =>
+    const lookWithout = async (earlier: readonly string[]): Promise<SafetyCheck> =>
       look(cli, asked, { ...question, earlier });
-    let found: Look = await (pod?.look(lookWithout) ?? lookWithout([]));
+    let found: SafetyCheck = await (pod?.look(lookWithout) ?? lookWithout([]));
     if (found.kind === 'needless') return found;
     if (found.kind === 'safe' && last?.kind === 'safe') {
       if (found.membership === last.membership) return found;
@@ -69,9 +69,13 @@ export async function awaitStopSafety(
   }
 }
 
-const changing: Look = { kind: 'wait', reason: 'the members are changing' };
+const changing: SafetyCheck = { kind: 'wait', reason: 'the members are changing' };
 
-async function look(cli: Invocation, options: ConnectionOptions, question: LookQuestion): Promise<Look> {
+async function look(
+  cli: Invocation,
+  options: ConnectionOptions,
+  question: SafetyQuestion,
+): Promise<SafetyCheck> {
   try {
     return await examine(cli, options, question);
   } catch (error) {
@@ -91,8 +95,8 @@ async function look(cli: Invocation, options: ConnectionOptions, question: LookQ
 async function examine(
   cli: Invocation,
   options: ConnectionOptions,
-  { call, which, pod, earlier }: LookQuestion,
-): Promise<Look> {
+  { call, which, pod, earlier }: SafetyQuestion,
+): Promise<SafetyCheck> {
   const { members, others } = await new Survey(cli, options, call).all(async () => null);
   const probe = new ServiceProbe(cli, options, call);
   const own = pod === undefined ? [] : members.filter((each) => isNamed(each, which));

@@ -1,4 +1,4 @@
-import type { Look } from './stop-safety.ts';
+import type { SafetyCheck } from './stop-safety.ts';
 
 const probeTimeoutMs = 5_000;
 
@@ -10,7 +10,7 @@ export async function lookAtReadiness(
   endpoints: string,
   pod: string,
   earlier: readonly string[],
-): Promise<Look | null> {
+): Promise<SafetyCheck | null> {
   const urls = endpoints
     .split(',')
     .flatMap((each) => (each.startsWith('http://') ? new URL('/readyz', each) : []));

@@ -15,7 +15,7 @@ export type Standing = {
 export type StopVerdict = { readonly kind: 'safe' | 'wait' | 'never'; readonly reason: string };
 
 /** One look at the cluster. `needless`: it is a pod, and its waiting would keep no majority. */
-export type Look = {
+export type SafetyCheck = {
   readonly kind: StopVerdict['kind'] | 'needless';
   readonly reason: string;
   /** It differs when the members or their votes do. */

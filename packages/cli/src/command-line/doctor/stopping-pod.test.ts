@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AccessDenied } from '../../self-admission/kubernetes-api.ts';
 import type { PodStop } from '../../self-admission/stateful-set.ts';
-import type { Look } from './stop-safety.ts';
+import type { SafetyCheck } from './stop-safety.ts';
 import { StoppingPod } from './stopping-pod.ts';
 
 const ordered: PodStop = { kind: 'ordered', earlier: [], graceMs: 600_000 };
@@ -10,7 +10,7 @@ const [safe, wait, never] = (['safe', 'wait', 'never'] as const).map((kind) => (
 const out = { ...wait, isOut: true };
 
 /** The verdicts of looks that are ten seconds apart. */
-async function verdicts(answer: PodStop | Error, looks: readonly Look[]): Promise<string> {
+async function verdicts(answer: PodStop | Error, looks: readonly SafetyCheck[]): Promise<string> {
   let nowMs = 0;
   const pod = new StoppingPod(
     async () => (answer instanceof Error ? Promise.reject(answer) : answer),

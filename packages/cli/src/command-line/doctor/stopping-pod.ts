@@ -1,7 +1,7 @@
 import { toError } from '@quorate/protocol/internal/realms';
 import { AccessDenied } from '../../self-admission/kubernetes-api.ts';
 import type { PodStop } from '../../self-admission/stateful-set.ts';
-import type { Look } from './stop-safety.ts';
+import type { SafetyCheck } from './stop-safety.ts';
 
 /** An API server that starts refuses requests for a moment. */
 const failuresMax = 5;
@@ -24,7 +24,7 @@ export class StoppingPod {
   }
 
   /** `lookWithout` judges the cluster as if those members had stopped. Rejects if the pod has lost its rights, as in an uninstall. */
-  async look(lookWithout: (earlier: readonly string[]) => Promise<Look>): Promise<Look> {
+  async look(lookWithout: (earlier: readonly string[]) => Promise<SafetyCheck>): Promise<SafetyCheck> {
     let stop: PodStop = { kind: 'ordered', earlier: [], graceMs: Infinity };
     try {
       stop = await this.#askKubernetes();

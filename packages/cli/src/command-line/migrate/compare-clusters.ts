@@ -6,9 +6,13 @@ import { Check, type Finding } from '../doctor/examination.ts';
 import type { ProgressLine } from '../format/progress-line.ts';
 import { counted, formatId } from '../format/units.ts';
 import { checkLaterWrites } from './later-writes.ts';
-import { hasCode, type Side } from './side.ts';
+import { hasCode, type ClusterReader } from './cluster-reader.ts';
 
-export type Sides = { readonly source: Side; readonly target: Side; readonly line: ProgressLine };
+export type ClusterReaders = {
+  readonly source: ClusterReader;
+  readonly target: ClusterReader;
+  readonly line: ProgressLine;
+};
 
 /** etcd reads all later history for every thousand revisions that a watcher gets, so only the newest are compared. */
 const revisionsMax = 10_000;
@@ -18,7 +22,7 @@ const advice = 'Do not switch. Stop the programs that write, and migrate again.'
 
 /** Compares two clusters. Rejects if one cannot be read, or if both are the same. */
 export async function compareClusters(
-  sides: Sides,
+  sides: ClusterReaders,
   chosenRevision: number | null,
 ): Promise<{ revision: number; findings: readonly Finding[] }> {
   const { source, target } = sides;
@@ -62,7 +66,7 @@ class Differences {
 }
 
 async function compareKeys(
-  { source, target, line }: Sides,
+  { source, target, line }: ClusterReaders,
   revision: number,
   about: number,
 ): Promise<Finding> {
@@ -99,7 +103,7 @@ function differingField(one: KeyValue, other: KeyValue): string | null {
   return bytes ?? numbers.find((field) => one[field] !== other[field]) ?? null;
 }
 
-async function compareHistory({ source, target, line }: Sides, revision: number): Promise<Finding> {
+async function compareHistory({ source, target, line }: ClusterReaders, revision: number): Promise<Finding> {
   const check = new Check('history');
   const [ours, theirs] = [await source.oldestRevision(revision), await target.oldestRevision(revision)];
   const first = Math.max(ours, theirs, revision - revisionsMax) + 1;
@@ -129,7 +133,7 @@ async function compareHistory({ source, target, line }: Sides, revision: number)
 type ReadTable = (client: QuorateClient, call: CallOptions) => Promise<ReadonlyMap<string, unknown>>;
 
 async function compareTables(
-  { source, target, line }: Sides,
+  { source, target, line }: ClusterReaders,
   noun: string,
   read: ReadTable,
 ): Promise<Finding> {
@@ -175,9 +179,9 @@ const readRoles: ReadTable = async ({ roles }, call) => {
   return permissions;
 };
 
-async function compareAuthentication({ source, target }: Sides): Promise<Finding> {
+async function compareAuthentication({ source, target }: ClusterReaders): Promise<Finding> {
   const check = new Check('authentication');
-  const stateOf = (side: Side): Promise<string> =>
+  const stateOf = (side: ClusterReader): Promise<string> =>
     side.read(async ({ authentication }, call) => {
       try {
         return (await authentication.status(call)).isEnabled ? 'on' : 'off';

@@ -12,10 +12,10 @@ import { counted, formatBytes } from '../format/units.ts';
 import { checkLaterWrites } from './later-writes.ts';
 import type { NewMember } from './new-members.ts';
 import { RemainingTimes } from './remaining-times.ts';
-import { hasCode, type Side } from './side.ts';
+import { hasCode, type ClusterReader } from './cluster-reader.ts';
 
 type Copy = {
-  readonly source: Side;
+  readonly source: ClusterReader;
   /** The member of the source that gives the snapshot. */
   readonly endpoint: string;
   readonly members: readonly NewMember[];

@@ -1,14 +1,18 @@
 import { wallClockLeasesVersion } from '@quorate/kv/internal';
 import { printable } from '@quorate/protocol/printable';
 import { Check, type Finding, type Severity } from '../doctor/examination.ts';
-import { hasCode, type Side } from './side.ts';
+import { hasCode, type ClusterReader } from './cluster-reader.ts';
 
 /**
  * Finds out whether the source has writes after `revision`, which the new cluster lacks. Deletions of keys whose lease
  * has ended do not count: they go on when all programs have stopped, and the same leases expire in the new cluster.
  * They are a warning if the deletion itself may have ended the lease.
  */
-export async function checkLaterWrites(source: Side, revision: number, severity: Severity): Promise<Finding> {
+export async function checkLaterWrites(
+  source: ClusterReader,
+  revision: number,
+  severity: Severity,
+): Promise<Finding> {
   const check = new Check('later writes');
   const { revision: present } = await source.present();
   if (present === revision) return check.ok(`the source is still at revision ${revision}`);
@@ -45,7 +49,7 @@ export async function checkLaterWrites(source: Side, revision: number, severity:
   return check.ok(`after revision ${revision}, the source has only deleted keys whose lease has ended`);
 }
 
-async function endsLeasesWithKeys(source: Side): Promise<boolean> {
+async function endsLeasesWithKeys(source: ClusterReader): Promise<boolean> {
   try {
     const { version } = await source.read((client, call) => client.clusterVersion(call));
     return version === wallClockLeasesVersion;

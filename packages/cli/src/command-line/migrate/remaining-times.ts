@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Source } from '@quorate/backup/internal/source';
 import type { Lease } from '@quorate/kv';
-import type { Side } from './side.ts';
+import type { ClusterReader } from './cluster-reader.ts';
 
 /**
  * Leases of up to this TTL begin anew. Locks and elections have such leases. Their holders may renew them in etcd until it
@@ -12,10 +12,10 @@ const callsAtOnce = 128;
 
 /** What is left of the leases in a running etcd. Its snapshot lacks that, so each lease would begin its TTL anew. */
 export class RemainingTimes {
-  readonly #etcd: Side;
+  readonly #etcd: ClusterReader;
   #times: ReadonlyMap<bigint, number> | null = null;
 
-  constructor(etcd: Side) {
+  constructor(etcd: ClusterReader) {
     this.#etcd = etcd;
   }
 

@@ -11,7 +11,7 @@ import { type MigrateOptions, sourceConnection, targetConnection } from './migra
 import { planMembers } from './new-members.ts';
 import { describeNextSteps, startCommand } from './next-steps.ts';
 import { createWhole, expectVacant } from './output-directory.ts';
-import { Side } from './side.ts';
+import { ClusterReader } from './cluster-reader.ts';
 import { checkProtection, checkSizes, checkSource } from './source-checks.ts';
 import { readSourceFacts } from './source-facts.ts';
 
@@ -55,10 +55,10 @@ class Resources implements AsyncDisposable {
     this.#signal = signal;
   }
 
-  async open(name: string, connection: ConnectionOptions): Promise<Side> {
+  async open(name: string, connection: ConnectionOptions): Promise<ClusterReader> {
     const client = await this.#cli.open(connection);
     this.#clients.push(client);
-    return new Side(client, {
+    return new ClusterReader(client, {
       name,
       signal: this.#signal,
       timeoutMs: parseDuration('--timeout', connection.timeout ?? '1m'),

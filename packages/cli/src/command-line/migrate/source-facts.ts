@@ -5,7 +5,7 @@ import { type ClusterMember, type MemberStatus, parseEndpoint, type TlsOptions }
 import { printable } from '@quorate/protocol/printable';
 import { CliError, messageOf } from '../cli-error.ts';
 import type { ProgressLine } from '../format/progress-line.ts';
-import type { Side } from './side.ts';
+import type { ClusterReader } from './cluster-reader.ts';
 
 /** The answer to an HTTP request. Its status is 0 if there was none, and the text is then the reason. */
 export type HttpPage = { readonly status: number; readonly text: string };
@@ -29,7 +29,7 @@ const pageMaxBytes = 4 * 1024 * 1024;
 
 /** Examines the source. It does not ask for alarms, users or roles, because etcd passes those reads through its log. */
 export async function readSourceFacts(
-  source: Side,
+  source: ClusterReader,
   tls: TlsOptions,
   line: ProgressLine,
 ): Promise<SourceFacts> {
@@ -65,7 +65,12 @@ export function metricOf({ metrics }: SourceFacts, name: string, label = ''): nu
     .reduce((sum, row) => sum + Number(row.slice(row.lastIndexOf(' '))), 0);
 }
 
-async function readPage(source: Side, endpoint: string, path: string, tls: TlsOptions): Promise<HttpPage> {
+async function readPage(
+  source: ClusterReader,
+  endpoint: string,
+  path: string,
+  tls: TlsOptions,
+): Promise<HttpPage> {
   const { host, port, isSecure } = parseEndpoint(endpoint);
   const signal = AbortSignal.any([source.settings.signal, AbortSignal.timeout(source.settings.timeoutMs)]);
   try {

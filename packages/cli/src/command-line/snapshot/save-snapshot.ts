@@ -27,7 +27,7 @@ export async function saveSnapshot(file: string, options: SaveOptions, cli: Invo
   ): Promise<Saved & { readonly endpoint: string }> =>
     cli.request(options, (client) =>
       transfer(file, context, async ({ line, signal }) => {
-        // Find a member that answers first, because a snapshot that fails is not repeated at another member.
+        // Find a member that answers first, because a snapshot that fails is not retried at another member.
         const endpoint = await firstThatAnswers(client, { signal });
         const pieces = piecesOf(client.snapshot({ signal, endpoint }), line);
         return { endpoint, ...(await save(pieces, endpoint, line, new ClusterClock(client, { signal }))) };

@@ -5,7 +5,7 @@ import { ProgressLine } from '../format/progress-line.ts';
 import { Interruption } from '../interruption.ts';
 import type { Invocation } from '../invocation.ts';
 import { freePassedDataEarly } from '../serve/heap-tuning.ts';
-import { Pasts } from './past.ts';
+import { TargetStates } from './target-states.ts';
 import type { UndoCommand } from './undo-options.ts';
 
 /** Finds out what the undo would do. The caller disposes of the result. */
@@ -16,12 +16,12 @@ export async function prepareUndo(
   cli: Invocation,
 ): Promise<Undo> {
   freePassedDataEarly();
-  // Ctrl-C must not leave a backup behind that was restored aside.
+  // Ctrl-C must not leave a backup behind that was restored into a scratch store.
   using interruption = new Interruption(cli.context);
   const { signal } = interruption;
   using line = new ProgressLine(cli.context.stderr, signal);
   const cluster = { client, call: { signal } };
-  await using pasts = new Pasts(cluster, request, cli, line);
+  await using pasts = new TargetStates(cluster, request, cli, line);
   try {
     return await Undo.prepare(cluster, journal, request, pasts, progressOn(line));
   } catch (cause) {

@@ -121,8 +121,8 @@ test('with --tls, the members and their clients use certificates that the cluste
   assert.equal(await run('put', 'color', 'blue'), 'OK, revision 2\n');
   assert.equal(await run('get', 'color'), 'blue');
   await up.sees(new RegExp(`^ {2}https://127\\.0\\.0\\.1:${port}/console/$`, 'm'));
-  const stranger = await runCommand(['get', 'color', '-e', `https://${endpoint}`]);
-  assert.match(stranger.stderr, /its certificate is from an authority that is not trusted/);
+  const outsider = await runCommand(['get', 'color', '-e', `https://${endpoint}`]);
+  assert.match(outsider.stderr, /its certificate is from an authority that is not trusted/);
   up.signal('SIGTERM');
   assert.equal(await up.exitCode(), 0);
 });

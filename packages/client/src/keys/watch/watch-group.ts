@@ -89,7 +89,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       this.#attended.delete(watcher);
     } else if (!this.#attended.has(watcher)) {
       this.#attended.add(watcher);
-      // Its patience begins now.
+      // Its timeout begins now.
       if (watcher.unservedSinceMs !== null) watcher.unservedSinceMs = this.#caller.settings.clock.nowMs();
     }
     if (wasIdle !== (this.#attended.size === 0)) this.#applyAttendance();
@@ -264,8 +264,8 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     const culprit = error.code === 'request-too-large' ? stream.largestUnanswered() : null;
     culprit?.fail(error);
     // A member cancels its streams when it shuts down.
-    const goesOn = culprit !== null || failure.grpcCode === grpcStatus.cancelled;
-    return { error, advice: goesOn ? advice : judged.advice };
+    const mayContinue = culprit !== null || failure.grpcCode === grpcStatus.cancelled;
+    return { error, advice: mayContinue ? advice : judged.advice };
   }
 
   #fail(error: QuorateError, isAffected: (watcher: Watcher) => boolean = () => true): void {

@@ -168,10 +168,10 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     const watcher = this.#watcher;
     this.#followSignal();
     try {
-      while (this.#goesOn()) {
+      while (this.#checkActive()) {
         const batches = await watcher.take();
         for (const batch of batches) {
-          if (!this.#goesOn()) return;
+          if (!this.#checkActive()) return;
           this.#revision = batch.revision;
           yield batch;
         }
@@ -189,7 +189,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   }
 
   /** False if the watch has ended without an error. Throws `cancelled` or `client-closed`. */
-  #goesOn(): boolean {
+  #checkActive(): boolean {
     if (this.#isEnded) return false;
     if (this.#signal?.aborted === true) {
       throw new QuorateError('cancelled', 'the watch was cancelled', { cause: this.#signal.reason });

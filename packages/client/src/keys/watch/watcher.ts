@@ -46,7 +46,7 @@ type Queued = { readonly batches: readonly WatchBatch[]; readonly bytes: number;
 export class Watcher {
   readonly request: WatchCreateRequest;
   readonly patienceMs: number;
-  /** Null before the start, while the queue is too full, while it is set aside because nobody waits for it, and after the end. */
+  /** Null before the start, while the queue is too full, while it is suspended because nobody waits for it, and after the end. */
   group: WatcherGroup | null = null;
   /** The next revision to receive. 0 means that it is not known yet, because the watch starts with the next change. */
   next: number;

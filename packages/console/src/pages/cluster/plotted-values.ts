@@ -17,7 +17,7 @@ export function plottedTimes(members: Iterable<MemberHistory>, nowMs: number): r
   const firstMs = Math.min(nowMs, ...[...members].map(({ samples }) => samples[0]?.endMs ?? nowMs));
   const length = Math.min(samplesMax, Math.max(timesMin, Math.ceil((nowMs - firstMs) / sampleMs)));
   const lastMs = Math.floor(nowMs / sampleMs) * sampleMs;
-  return Array.from({ length }, (_, place) => lastMs - (length - 1 - place) * sampleMs);
+  return Array.from({ length }, (_, index) => lastMs - (length - 1 - index) * sampleMs);
 }
 
 /** The value of the sample that covers each time. Members take their samples at different times. */
@@ -26,10 +26,10 @@ export function valuesAt(
   samples: readonly Sample[],
   valueOf: (sample: Sample) => Value,
 ): readonly Value[] {
-  let place = 0;
+  let index = 0;
   return times.map((timeMs) => {
-    while (place < samples.length && (samples[place]?.endMs ?? 0) < timeMs) place += 1;
-    const sample = samples[place];
+    while (index < samples.length && (samples[index]?.endMs ?? 0) < timeMs) index += 1;
+    const sample = samples[index];
     if (sample === undefined || sample.endMs - sample.lengthMs > timeMs + roundingMs) return null;
     return valueOf(sample);
   });

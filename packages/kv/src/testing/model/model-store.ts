@@ -51,7 +51,7 @@ export class ModelStore {
     return this.#state.compactedRevision;
   }
 
-  /** Executes a command with its place in a client's session, in the name of a user, and with a wall-clock time, if it has them. */
+  /** Executes a command with its sequence number in a client session, in the name of a user, and with a wall-clock time, if it has them. */
   execute(body: CommandBody, session?: SessionStamp, author?: Author, dateMs?: number): ModelOutcome {
     this.#dateMs = dateMs;
     if (body.$case === 'writeBatch') {
@@ -64,9 +64,9 @@ export class ModelStore {
     }
     if (body.$case === 'putMany') {
       const { session: id, firstIncomplete, keys, values, sequences, nonces, predecessors } = body.putMany;
-      const outcomes = keys.map((key, place) => {
-        const put = PutRequest.create({ key, value: values[place] as Uint8Array });
-        const [sequence, nonce] = [sequences[place] as number, nonces[place] as number];
+      const outcomes = keys.map((key, index) => {
+        const put = PutRequest.create({ key, value: values[index] as Uint8Array });
+        const [sequence, nonce] = [sequences[index] as number, nonces[index] as number];
         const outcome = this.execute(
           { $case: 'put', put },
           {
@@ -74,7 +74,7 @@ export class ModelStore {
             sequence,
             firstIncomplete,
             nonce,
-            predecessors: { sequences: [predecessors?.sequences[place] ?? 0] },
+            predecessors: { sequences: [predecessors?.sequences[index] ?? 0] },
           },
           author,
         );

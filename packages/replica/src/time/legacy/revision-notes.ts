@@ -64,12 +64,12 @@ export class RevisionNotes implements Feature {
   }
 
   applied(): void {
-    this.#look(this.#driver.clock.monotonicMs());
+    this.#noteRevision(this.#driver.clock.monotonicMs());
   }
 
   ticked(): void {
     this.#notes.forgetBefore(this.#loggedRevision);
-    this.#look(this.#driver.clock.monotonicMs());
+    this.#noteRevision(this.#driver.clock.monotonicMs());
   }
 
   /** The last notes must come before the first timestamp, because the state machine takes marks only in their order. */
@@ -119,7 +119,7 @@ export class RevisionNotes implements Feature {
     );
   }
 
-  #look(nowMs: MonotonicMs): void {
+  #noteRevision(nowMs: MonotonicMs): void {
     const { core, store } = this.#driver;
     const lateThrough = this.#stall.observe();
     const wasCurrent = this.#isCurrent && this.#appliedIndex >= Math.min(core.commit, lateThrough);

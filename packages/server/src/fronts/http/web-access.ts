@@ -94,7 +94,7 @@ export class WebAccess {
   }
 
   /**
-   * Whether no stranger's DNS server decides where `host` leads. That holds for an address, for `localhost`, and for a
+   * Whether no untrusted DNS server decides where `host` leads. That holds for an address, for `localhost`, and for a
    * name that the operator has stated.
    */
   #isOwnName(host: string): boolean {

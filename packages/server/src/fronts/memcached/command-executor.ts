@@ -230,7 +230,7 @@ export class CommandExecutor {
   async #metaGet(command: MetaGetCommand, call: IncomingCall): Promise<Answer> {
     const { exptime, knownCas, reply } = command;
     // Each step is a function of its own, so that the item of one is not in memory while the next one waits.
-    const seen = await this.#look(command, call);
+    const seen = await this.#readForMetaGet(command, call);
     const { found, isWinner, wasClaimed } =
       typeof seen === 'function' ? await this.#claim(command, seen, call) : seen;
     this.#statistics.add(exptime === null ? 'cmd_get' : 'cmd_touch');
@@ -251,7 +251,10 @@ export class CommandExecutor {
   }
 
   /** Reads the item of a meta get. Returns the change instead if the command must make one. */
-  async #look(command: MetaGetCommand, call: IncomingCall): Promise<Seen | ItemChange<MetaGetResult>> {
+  async #readForMetaGet(
+    command: MetaGetCommand,
+    call: IncomingCall,
+  ): Promise<Seen | ItemChange<MetaGetResult>> {
     const { key, vivify, recache, exptime } = command;
     if (exptime !== null && recache === null) return metaGetChange(command, null, this.#clock.wallMs());
     const found = await this.#items.read(key, call).then((item) => neededOf(item, command));

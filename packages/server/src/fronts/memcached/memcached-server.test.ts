@@ -175,9 +175,9 @@ test('when users must log in, a client is told nothing before, and may do what i
   await client.ask('set secret 0 0 1\r\nx\r\n');
   await enableUsers(cache.frontend.client);
 
-  const stranger = await cache.connect();
-  stranger.send(`get${' key'.repeat(1_000)}`);
-  assert.equal(await stranger.until('\0'), 'CLIENT_ERROR line too long\r\n(closed)');
+  const outsider = await cache.connect();
+  outsider.send(`get${' key'.repeat(1_000)}`);
+  assert.equal(await outsider.until('\0'), 'CLIENT_ERROR line too long\r\n(closed)');
   client.send('get secret\r\nversion\r\nstats\r\nset any 0 0 9\r\nada wrong\r\n');
   assert.equal(
     await client.until('failure\r\n'),

@@ -48,8 +48,8 @@ class Scheduled implements AsyncDisposable {
 test('a backup is made at once and then each interval, and only its old files are removed', async () => {
   await using scheduled = new Scheduled();
   await scheduled.fileSystem.makeDirectory('/backups');
-  for (const stranger of ['n1-letter.snapshot', 'n10-20260101T000000Z.snapshot', 'notes']) {
-    await (await scheduled.fileSystem.open(`/backups/${stranger}`, 'create')).close();
+  for (const outsider of ['n1-letter.snapshot', 'n10-20260101T000000Z.snapshot', 'notes']) {
+    await (await scheduled.fileSystem.open(`/backups/${outsider}`, 'create')).close();
   }
   scheduled.schedule.start();
   await scheduled.settle();

@@ -18,7 +18,7 @@ export type BackupScheduleOptions = {
   readonly logger: Logger;
 };
 
-/** A failed backup is repeated after this time, or after the interval if that is shorter. */
+/** A failed backup is retried after this time, or after the interval if that is shorter. */
 const retryMs = 60_000;
 /** Work that takes this long is logged, because a mount that hangs gives no error. */
 const overdueMs = 60_000;

@@ -19,7 +19,7 @@ import type { OwnBackup, Search } from './own-backup.ts';
 import { describeBackup, restoreStep } from './restore-advice.ts';
 import { searchBucket } from './search-bucket.ts';
 import { searchFolder } from './search-folder.ts';
-import { searchPatiently } from './search-patiently.ts';
+import { searchWithRetries } from './search-with-retries.ts';
 
 export type BootstrapGuardOptions = {
   readonly configuration: ServerConfiguration;
@@ -61,7 +61,7 @@ export class BootstrapGuard {
     this.#options = options;
   }
 
-  /** The error that refuses to bootstrap the cluster, or null. `searchPatiently` says how long that takes. */
+  /** The error that refuses to bootstrap the cluster, or null. `searchWithRetries` says how long that takes. */
   async objection(wait: BootstrapWait): Promise<ServerError | null> {
     const { configuration, backup, fileSystem, logger } = this.#options;
     const { backupDir } = configuration;
@@ -227,12 +227,12 @@ export class BootstrapGuard {
   async #searchFirst(
     source: string,
     wait: BootstrapWait,
-    search: Parameters<typeof searchPatiently>[0],
+    search: Parameters<typeof searchWithRetries>[0],
   ): Promise<OwnBackup | null> {
     const { configuration, clock, logger } = this.#options;
     const waitsForAnswer = configuration.waitForBackup === true;
     try {
-      return await searchPatiently(search, { ...wait, source, waitsForAnswer, clock });
+      return await searchWithRetries(search, { ...wait, source, waitsForAnswer, clock });
     } catch (error) {
       logger.warn(
         ...logged(

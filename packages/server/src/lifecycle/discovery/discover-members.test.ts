@@ -49,7 +49,7 @@ class ZoneDns implements Dns {
   }
 }
 
-const records = [1, 2, 3].map((place) => ({ host: `N${place}.example.com.`, port: 2380 }));
+const records = [1, 2, 3].map((index) => ({ host: `N${index}.example.com.`, port: 2380 }));
 const plain = '_etcd-server._tcp.example.com';
 const secure = '_etcd-server-ssl._tcp.example.com';
 
@@ -182,7 +182,7 @@ describe('discovery fails and says why when', () => {
   test('a record is invalid, or there are too many', async () => {
     const nowhere = new ZoneDns({ services: { [plain]: [{ host: 'n1', port: 0 }] } });
     assert.match(await failureOf(discover(own, nowhere)), /has a record with an invalid address/);
-    const many = Array.from({ length: 10 }, (_, place) => ({ host: `n${place}`, port: 2380 }));
+    const many = Array.from({ length: 10 }, (_, index) => ({ host: `n${index}`, port: 2380 }));
     const crowd = new ZoneDns({ services: { [plain]: many } });
     assert.match(await failureOf(discover(own, crowd)), /names 10 members; a cluster has at most 9/);
   });

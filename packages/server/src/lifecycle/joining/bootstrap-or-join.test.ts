@@ -29,7 +29,7 @@ async function listen(serve: (socket: Socket) => void): Promise<string> {
   return `http://127.0.0.1:${portOf(server)}`;
 }
 
-/** A place to listen that a new member can use, and its URL. */
+/** A listening address that a new member can use, and its URL. */
 async function openPort() {
   let accept: ((socket: Socket) => void) | null = null;
   const url = await listen((socket) => (accept === null ? socket.destroy() : accept(socket)));
@@ -76,7 +76,7 @@ async function running(usualId: bigint, reply: () => Reply | null): Promise<stri
   });
 }
 
-function place(
+function position(
   name: string,
   { url, listener }: Port,
   initialMembers: readonly InitialMember[],
@@ -121,7 +121,7 @@ describe('a member without data', () => {
     const loggers = [new RecordingLogger(), new RecordingLogger()] as const;
     let decided = 0;
     const found = async (name: string, port: Port, logger = new RecordingLogger()): Promise<void> => {
-      assert.equal(await place(name, port, initialMembers, { logger }), null);
+      assert.equal(await position(name, port, initialMembers, { logger }), null);
       decided += 1;
       // From now on it runs, and still knows no configuration.
       const answers = emptyMember(initialMembers);
@@ -148,7 +148,7 @@ describe('a member without data', () => {
     context.after(() => stop.abort());
     const initialMembers = named(port.url, other, 'http://127.0.0.1:1');
     reply = { ...reply, clusterId: clusterIdentity('token', initialMembers).clusterId };
-    const waiting = place('n1', port, initialMembers, { logger, signal: stop.signal });
+    const waiting = position('n1', port, initialMembers, { logger, signal: stop.signal });
     await until(
       'it asks in silence',
       () => logger.count(`${other} is ready`) > 0 && inquiries > logger.lines.length + 10,
@@ -161,7 +161,7 @@ describe('a member without data', () => {
 
   test('is alone if nobody else bootstraps the cluster', async () => {
     const port = await openPort();
-    assert.equal(await place('n1', port, named(port.url)), null);
+    assert.equal(await position('n1', port, named(port.url)), null);
   });
 
   test('starts late in the cluster that the others have bootstrapped', async () => {
@@ -209,7 +209,7 @@ describe('a member without data', () => {
       const port = await openPort();
       const url: string = await running(0xc1n, () => reply(port.url, url));
       // One initial member does not answer: it cannot hide what the other one knows.
-      return place('n1', port, named(port.url, url, 'http://127.0.0.1:1'));
+      return position('n1', port, named(port.url, url, 'http://127.0.0.1:1'));
     }
 
     test('must be added, also if it is an initial member that was removed', async () => {
@@ -257,10 +257,10 @@ describe('a member without data', () => {
         const late = { configuration: withLearner(port.url, ...voters), started: [] };
         return lagging >= 0 ? late : started();
       });
-      voters = [first, second, third].map((url, place) => {
-        return { id: toMemberId(BigInt(place + 1)), name: `n${place + 2}`, peerUrls: [url] };
+      voters = [first, second, third].map((url, position) => {
+        return { id: toMemberId(BigInt(position + 1)), name: `n${position + 2}`, peerUrls: [url] };
       });
-      const found = place('n1', port, named(port.url, first));
+      const found = position('n1', port, named(port.url, first));
       await assert.rejects(found, { code: 'already-started' });
       assert.equal(lagging, 2, 'the members that it names know better at once');
     });
@@ -279,7 +279,7 @@ describe('a member without data', () => {
     twin = await running(0xc1n, () => ({ ...reply(), memberId: toMemberId(4n) }));
     const url = await running(0xc1n, reply);
     const initialMembers = named(twin, url);
-    const waiting = place('n1', { ...port, url: twin }, initialMembers, { logger, signal: stop.signal });
+    const waiting = position('n1', { ...port, url: twin }, initialMembers, { logger, signal: stop.signal });
     await until('it waits', () => logger.count('another process runs as this member') === 1);
     stop.abort();
     await assert.rejects(waiting, { code: 'start-cancelled' });
@@ -294,7 +294,7 @@ describe('a member without data', () => {
     second.listener.serve((socket) => answers.accept(socket));
     const stop = new AbortController();
     const logger = new RecordingLogger();
-    const waiting = place('n1', port, initialMembers, { logger, signal: stop.signal, listenMs: 60_000 });
+    const waiting = position('n1', port, initialMembers, { logger, signal: stop.signal, listenMs: 60_000 });
     // It joined later, so its configuration is not the first one. Its cluster was recovered, and has another id.
     const own = {
       clusterId: 0xc2n,
@@ -323,14 +323,17 @@ describe('a member without data', () => {
     replies.push({ clusterId, configuration: null, started: [], isIncomplete: true });
     replies.push({ clusterId, configuration, started: [], isIncomplete: true });
     replies.push({ clusterId, configuration, started: members.map(({ id }) => id) });
-    await assert.rejects(place('n1', port, initialMembers), { code: 'already-started' });
+    await assert.rejects(position('n1', port, initialMembers), { code: 'already-started' });
   });
 
   test('waits until it is stopped while an initial member does not answer', async () => {
     const port = await openPort();
     const stop = new AbortController();
     const logger = new RecordingLogger();
-    const waiting = place('n1', port, named(port.url, 'http://127.0.0.1:1'), { logger, signal: stop.signal });
+    const waiting = position('n1', port, named(port.url, 'http://127.0.0.1:1'), {
+      logger,
+      signal: stop.signal,
+    });
     await until('it waits', () => logger.count('waiting for the initial members') === 1);
     stop.abort();
     await assert.rejects(waiting, { code: 'start-cancelled' });

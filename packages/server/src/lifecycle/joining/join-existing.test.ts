@@ -21,19 +21,19 @@ after(() => {
   for (const each of opened) each.close();
 });
 
-type Place = { readonly id: MemberId; readonly name?: string; readonly url?: string };
+type PeerAddress = { readonly id: MemberId; readonly name?: string; readonly url?: string };
 
-function configuration(voters: readonly Place[], learners: readonly Place[]): Configuration {
-  const idsOf = (places: readonly Place[]): MemberId[] => places.map(({ id }) => id);
+function configuration(voters: readonly PeerAddress[], learners: readonly PeerAddress[]): Configuration {
+  const idsOf = (places: readonly PeerAddress[]): MemberId[] => places.map(({ id }) => id);
   return {
     voters: idsOf(voters),
     outgoingVoters: [],
     learners: idsOf(learners),
     learnersNext: [],
-    addresses: [...voters, ...learners].map((place) => ({
-      id: place.id,
-      name: place.name ?? '',
-      peerUrls: [place.url ?? `${nobody}${place.id}`],
+    addresses: [...voters, ...learners].map((position) => ({
+      id: position.id,
+      name: position.name ?? '',
+      peerUrls: [position.url ?? `${nobody}${position.id}`],
     })),
   };
 }
@@ -70,7 +70,7 @@ async function answering(answer: ClusterDescription): Promise<string> {
 }
 
 async function join(urls: readonly string[], logger = new RecordingLogger()) {
-  const others = urls.map((peerUrl, place) => ({ name: `m${place}`, peerUrl }));
+  const others = urls.map((peerUrl, position) => ({ name: `m${position}`, peerUrl }));
   return bootstrapOrJoin({
     configuration: {
       ...{ name: 'n4', clusterId: 0xf0n, memberId: toMemberId(0xf4n), initialClusterState: 'existing' },
@@ -117,7 +117,7 @@ describe('a member that joins a cluster', () => {
     });
   });
 
-  test('repeats the question while a member that may know it does not answer', async () => {
+  test('retries the question while a member that may know it does not answer', async () => {
     const logger = new RecordingLogger();
     const url = await answering(description(5, notAdded));
     await assert.rejects(join([url, nobody], logger), { code: 'cluster-unreachable' });

@@ -65,8 +65,8 @@ describe('the identity of a member', () => {
 });
 
 describe('a configuration that the log contradicts', () => {
-  const addresses = ['n1', 'n2', 'n3'].map((name, place) => {
-    return { id: toMemberId(BigInt(place + 1)), name, peerUrls: [`http://${name}:2380`] };
+  const addresses = ['n1', 'n2', 'n3'].map((name, index) => {
+    return { id: toMemberId(BigInt(index + 1)), name, peerUrls: [`http://${name}:2380`] };
   });
   const logged = {
     voters: addresses.map(({ id }) => id),

@@ -5,7 +5,7 @@ import { RecordingLogger } from '@quorate/api/testing';
 import { ManualClock } from '@quorate/replica/testing';
 import { RefusalLog, remoteOf } from './refusal-log.ts';
 
-test('strangers cannot fill the log', async () => {
+test('unauthenticated callers cannot fill the log', async () => {
   const [clock, logger] = [new ManualClock(), new RecordingLogger()];
   const refusals = new RefusalLog(clock, logger);
   for (let count = 0; count < 100; count += 1) refusals.add('10.0.0.9:1000', 'it has shown no certificate');

@@ -6,11 +6,11 @@ import { connect as connectSecurely, type ConnectionOptions, type TLSSocket } fr
 import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
 import { SystemClock } from '../../platform/system-clock.ts';
 import type { CurrentCredentials } from '../tls/current-credentials.ts';
-import { TestCredentials, testAuthority, validInTests } from '../tls/testing/test-credentials.ts';
+import { TestCredentials, testCa, validInTests } from '../tls/testing/test-credentials.ts';
 import { Listener } from './listener.ts';
 import { type HandshakeLimits, TlsAcceptor } from './tls-acceptor.ts';
 
-const alice = testAuthority.issueClient('alice', validInTests());
+const alice = testCa.issueClient('alice', validInTests());
 const patient: HandshakeLimits = { timeoutMs: 600_000, underWayMax: 100 };
 
 /** A port where clients need a certificate. */
@@ -23,9 +23,9 @@ class SecurePort {
   static async open(context: TestContext, limits = patient): Promise<SecurePort> {
     const files = await TestCredentials.create(context);
     const member = { name: 'n1', peerUrl: 'https://127.0.0.1:2380' };
-    await files.writePair(testAuthority.issueMember(member, validInTests()));
-    await files.write('ca.crt', testAuthority.certificate);
-    await files.write('revoked', testAuthority.revoke([]));
+    await files.writePair(testCa.issueMember(member, validInTests()));
+    await files.write('ca.crt', testCa.certificate);
+    await files.write('revoked', testCa.revoke([]));
     const names = { authorities: 'ca.crt', revocations: 'revoked' };
     const credentials = await files.open(names);
     const tls = new TlsAcceptor({
@@ -72,7 +72,7 @@ class SecurePort {
     const socket = connectSecurely({
       host: '127.0.0.1',
       port: this.#port,
-      ca: testAuthority.certificate,
+      ca: testCa.certificate,
       ...(client === null ? {} : { cert: client.certificate, key: client.key }),
       ...more,
     });
@@ -107,7 +107,7 @@ test('only clients with a good certificate are served, and the log says why othe
     'its certificate for CN=mallory was not signed by a trusted authority': CertificateAuthority.create(
       validInTests(),
     ).issueClient('mallory', validInTests()),
-    'its certificate for CN=late has expired': testAuthority.issueClient('late', validInTests(-1)),
+    'its certificate for CN=late has expired': testCa.issueClient('late', validInTests(-1)),
   };
   for (const [reason, client] of Object.entries(refused)) {
     await ended(await port.shakeHands(client));
@@ -119,9 +119,9 @@ test('only clients with a good certificate are served, and the log says why othe
 
 test('a revoked certificate ends connections, and opens none', async (context) => {
   const port = await SecurePort.open(context);
-  const bob = testAuthority.issueClient('bob', validInTests());
+  const bob = testCa.issueClient('bob', validInTests());
   const [aliceSocket, bobSocket] = [await port.shakeHands(alice), await port.shakeHands(bob)];
-  await port.files.write('revoked', testAuthority.revoke([bob.certificate]));
+  await port.files.write('revoked', testCa.revoke([bob.certificate]));
   await port.files.look();
   await ended(bobSocket);
   await port.shakeHands(bob);
@@ -145,22 +145,22 @@ ADBFAiBv7DVSkNh3ZmwLv/CnSFLjUmOiyRR39Ka1vd79mN37zwIhAPmZQGn5c7cV
 
 test('certificates that a client adds to its own one neither do harm nor hide a revoked one', async (context) => {
   const port = await SecurePort.open(context);
-  const bob = testAuthority.issueClient('bob', validInTests());
-  const fillers = `${filler}${testAuthority.certificate.repeat(2)}${filler.repeat(105)}`;
+  const bob = testCa.issueClient('bob', validInTests());
+  const fillers = `${filler}${testCa.certificate.repeat(2)}${filler.repeat(105)}`;
   await port.shakeHands({ ...alice, certificate: `${alice.certificate}${fillers}` });
   assert.equal(port.served.length, 1);
-  await port.files.write('revoked', testAuthority.revoke([bob.certificate]));
+  await port.files.write('revoked', testCa.revoke([bob.certificate]));
   await port.files.look();
   await port.shakeHands({ ...alice, certificate: `${alice.certificate}${fillers}${bob.certificate}` });
   assert.equal(port.served.length, 1);
   assert.equal(port.files.logger.count('its certificate for CN=alice was revoked'), 1);
 });
 
-test('the authority of clients can be replaced without losing one', async (context) => {
+test('the CA of clients can be replaced without losing one', async (context) => {
   const port = await SecurePort.open(context);
   const successor = CertificateAuthority.create(validInTests());
   const bob = successor.issueClient('bob', validInTests());
-  await port.files.write('ca.crt', `${testAuthority.certificate}${successor.certificate}`);
+  await port.files.write('ca.crt', `${testCa.certificate}${successor.certificate}`);
   await port.files.look();
   const [aliceSocket] = [await port.shakeHands(alice), await port.shakeHands(bob)];
   assert.equal(port.served.length, 2);

@@ -12,7 +12,7 @@ const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 2_000);
 const one = toMemberId(1n);
 const other = toMemberId(2n);
 
-/** What a member does with the payload of each type of frame that it may get from a stranger or a peer. */
+/** What a member does with the payload of each type of frame that it may get from an unauthenticated caller or a peer. */
 const readers: Readonly<Partial<Record<FrameType, (payload: Uint8Array) => unknown>>> = {
   batch: (payload) => decodeBatch(payload, one, other),
   call: decodeCall,

@@ -57,9 +57,9 @@ test('a caller that falsely claims to be a new member is refused', async () => {
   const callers: RawPeer[] = [];
   const server = await listenOnLoopback((socket) => callers.push(new RawPeer(socket, n3)));
   opened.push({ close: () => server.close() });
-  const stranger = await RawPeer.dial(portOf(first.server));
-  stranger.hello(n3, n1, { asOf: toLogIndex(Number.MAX_SAFE_INTEGER), peerUrl: urlOf(server) });
-  await until('he is hung up on', () => stranger.ended);
+  const outsider = await RawPeer.dial(portOf(first.server));
+  outsider.hello(n3, n1, { asOf: toLogIndex(Number.MAX_SAFE_INTEGER), peerUrl: urlOf(server) });
+  await until('he is hung up on', () => outsider.ended);
   assert.equal(first.logger.count('3 is not a member of this cluster'), 1);
   await until('n1 says what to do', () => first.logger.count('replace this one, too') === 1);
   assert.deepEqual(callers, []);

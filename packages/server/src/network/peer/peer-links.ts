@@ -161,7 +161,7 @@ export function whenConnected(socket: Socket, ready: () => void): void {
   socket.once(isSecure(socket) ? 'secureConnect' : 'connect', ready);
 }
 
-/** The place to connect to. A server with several certificates chooses by the name of its host. */
+/** The address to connect to. A server with several certificates chooses by the name of its host. */
 function targetOf(address: NetworkAddress) {
   if ('path' in address) return { path: address.path };
   const { host, port } = address;

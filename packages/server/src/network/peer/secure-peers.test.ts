@@ -7,7 +7,7 @@ import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
 import { type MemberId, toMemberId } from '@quorate/raft';
 import { TlsAcceptor } from '../listen/tls-acceptor.ts';
 import { until } from '../../testing/until.ts';
-import { TestCredentials, testAuthority, validInTests } from '../tls/testing/test-credentials.ts';
+import { TestCredentials, testCa, validInTests } from '../tls/testing/test-credentials.ts';
 import { SecureLinks, PlainLinks } from './peer-links.ts';
 import { heartbeat } from './testing/messages.ts';
 import { type HostSecurity, PeerHost, portOf } from './testing/peer-host.ts';
@@ -20,10 +20,10 @@ const parameters = {
   cipherSuites: null,
   selfSignedYears: 1,
 } as const;
-const client = testAuthority.issueClient('alice', validInTests());
+const client = testCa.issueClient('alice', validInTests());
 
 function issueMember(peerUrl: string): CertifiedKey {
-  return testAuthority.issueMember({ name: 'member', peerUrl }, validInTests());
+  return testCa.issueMember({ name: 'member', peerUrl }, validInTests());
 }
 
 const filesOf = new WeakMap<PeerHost, TestCredentials>();
@@ -39,8 +39,8 @@ async function open(
   const secure = async (port: number): Promise<HostSecurity> => {
     const url = `https://127.0.0.1:${port}`;
     await files.writePair(certify(url));
-    await files.write('ca.crt', testAuthority.certificate);
-    await files.write('revoked', testAuthority.revoke([]));
+    await files.write('ca.crt', testCa.certificate);
+    await files.write('revoked', testCa.revoke([]));
     const names = { authorities: 'ca.crt', revocations: 'revoked' };
     const security = files.security(names);
     const credentials = await files.open(names);
@@ -63,7 +63,7 @@ async function open(
 async function dial(host: PeerHost, { certificate, key }: CertifiedKey): Promise<RawPeer> {
   const socket = connect({
     ...{ host: '127.0.0.1', port: portOf(host.server) },
-    ...{ ca: testAuthority.certificate, cert: certificate, key },
+    ...{ ca: testCa.certificate, cert: certificate, key },
   });
   await once(socket, 'secureConnect');
   return new RawPeer(socket);
@@ -85,19 +85,19 @@ test('a member with a revoked certificate hears nothing more, and is not heard',
   await until('both are connected', () => host.connectedPeers.length + revoked.connectedPeers.length === 2);
   const [files, theirs] = [filesOf.get(host), filesOf.get(revoked)];
   assert(files !== undefined && theirs !== undefined);
-  await files.write('revoked', testAuthority.revoke([await readFile(theirs.path('own.crt'), 'utf8')]));
+  await files.write('revoked', testCa.revoke([await readFile(theirs.path('own.crt'), 'utf8')]));
   await files.look();
   await until('n1 has hung up', () => host.logger.count('lost the connection to n2: its certificate') === 1);
   await until('n2 has lost n1', () => revoked.logger.count('lost the connection to n1') === 1);
   await until('n2 is refused', () => files.logger.count('was revoked') === 1);
 });
 
-test('a client of the same authority cannot say anything to a member', async (context) => {
+test('a client of the same CA cannot say anything to a member', async (context) => {
   const [host, peer] = [await open(context, 1n), await open(context, 2n)];
   host.meet(peer);
-  const stranger = await dial(host, client);
-  stranger.hello(n2, n1);
-  await until('it is hung up on', () => stranger.ended);
+  const outsider = await dial(host, client);
+  outsider.hello(n2, n1);
+  await until('it is hung up on', () => outsider.ended);
   const expected = `its certificate is for CN=alice, and for no member at ${peer.url}`;
   assert.equal(host.logger.count(expected), 1, host.logger.lines.join('\n'));
 });

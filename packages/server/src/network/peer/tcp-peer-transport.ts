@@ -200,7 +200,7 @@ export class TcpPeerTransport implements PeerTransport {
     const { own, links, clock, events } = this.#options;
     const foreign = links.foreignCertificate(socket, this.#known.everyUrl);
     if (foreign !== null && !links.holdsSecret(socket)) {
-      this.#refuseStranger(socket, foreign);
+      this.#refuseUnknownPeer(socket, foreign);
       return;
     }
     const connection: InboundConnection = InboundConnection.accept(socket, {
@@ -253,7 +253,7 @@ export class TcpPeerTransport implements PeerTransport {
    * Refuses a caller before it can say anything. It may be a member that was added or has moved while this one was away,
    * so this one asks the others.
    */
-  #refuseStranger(socket: Socket, certificate: string): void {
+  #refuseUnknownPeer(socket: Socket, certificate: string): void {
     const remote = remoteOf(socket);
     const expected = this.#known.everyUrl.join(', ');
     this.#refusals.add(remote, `its certificate is for ${certificate}, and for no member at ${expected}`);

@@ -76,7 +76,7 @@ export function readPair(
  * Reads the certificates of CAs. Throws a CredentialsError if they are malformed. One that has expired is no
  * error, because the file may have its successor, too.
  */
-export function readAuthorities(file: string, contents: FileContents, logger: Logger): Expiring<string> {
+export function readCas(file: string, contents: FileContents, logger: Logger): Expiring<string> {
   const { certificates, text } = readCertificates(file, contents);
   checkRoots(file, certificates, logger);
   const expiry = certificates

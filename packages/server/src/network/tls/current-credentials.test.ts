@@ -3,10 +3,10 @@ import { mkdir, rename, symlink } from 'node:fs/promises';
 import { test } from 'node:test';
 import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
 import { savedForms } from '@quorate/protocol/testing';
-import { TestCredentials, testAuthority, validInTests } from './testing/test-credentials.ts';
+import { TestCredentials, testCa, validInTests } from './testing/test-credentials.ts';
 
 function issue(name: string, days = 1_000): CertifiedKey {
-  return testAuthority.issueMember({ name, peerUrl: 'https://127.0.0.1:2380' }, validInTests(days));
+  return testCa.issueMember({ name, peerUrl: 'https://127.0.0.1:2380' }, validInTests(days));
 }
 
 const dayMs = 24 * 60 * 60 * 1000;
@@ -59,13 +59,13 @@ test('the old files stay in use while new ones are wrong, which is reported once
 test('an expired certificate does not keep others from being revoked', async (context) => {
   const files = await TestCredentials.create(context);
   await files.writePair(issue('n1', 1));
-  await files.write('ca.crt', testAuthority.certificate);
-  await files.write('revoked', testAuthority.revoke([]));
+  await files.write('ca.crt', testCa.certificate);
+  await files.write('revoked', testCa.revoke([]));
   const credentials = await files.open({ authorities: 'ca.crt', revocations: 'revoked' });
   await files.pass(2 * dayMs);
   const successor = CertificateAuthority.create(validInTests()).certificate;
   await files.write('ca.crt', successor);
-  await files.write('revoked', testAuthority.revoke([issue('n2').certificate]));
+  await files.write('revoked', testCa.revoke([issue('n2').certificate]));
   await files.write('own.key', 'damaged');
   await files.look();
   assert.equal(credentials.value.revoked.size, 1);
@@ -112,7 +112,7 @@ test('files that cannot be used are refused with a reason', async (context) => {
     await refusalOf({ authorities: 'ca.crt' }),
     'ca.crt has no root certificate: add that of CN=Quorate CA, which has signed that of CN=n1',
   );
-  await files.write('ca.crt', `${testAuthority.certificate}${testAuthority.certificate.slice(0, 300)}`);
+  await files.write('ca.crt', `${testCa.certificate}${testCa.certificate.slice(0, 300)}`);
   assert.match(await refusalOf({ authorities: 'ca.crt' }), /^a certificate in ca\.crt is damaged: /);
   assert.match(await refusalOf({ revocations: 'own.crt' }), /^own\.crt has no list of revoked certificates/);
 });
@@ -121,14 +121,11 @@ test('OpenSSL gets exactly what was checked, however the files are saved', async
   const files = await TestCredentials.create(context);
   const own = issue('n1');
   const next = CertificateAuthority.create(validInTests()).certificate;
-  const [first, second] = [
-    testAuthority.revoke([own.certificate]),
-    testAuthority.revoke([issue('n2').certificate]),
-  ];
+  const [first, second] = [testCa.revoke([own.certificate]), testCa.revoke([issue('n2').certificate])];
   const written = {
-    'own.crt': [own.certificate, testAuthority.certificate],
+    'own.crt': [own.certificate, testCa.certificate],
     'own.key': [own.key],
-    'ca.crt': [next, testAuthority.certificate],
+    'ca.crt': [next, testCa.certificate],
     revoked: [first, second],
   };
   for (const form of savedForms('').keys()) {
@@ -147,12 +144,12 @@ test('OpenSSL gets exactly what was checked, however the files are saved', async
 test('a reloaded bundle has all its CAs, and one without its root is reported', async (context) => {
   const files = await TestCredentials.create(context);
   await files.writePair(issue('n1'));
-  await files.write('ca.crt', testAuthority.certificate);
+  await files.write('ca.crt', testCa.certificate);
   const credentials = await files.open({ authorities: 'ca.crt' });
   const next = CertificateAuthority.create(validInTests()).certificate;
-  await files.write('ca.crt', testAuthority.certificate.trimEnd() + next);
+  await files.write('ca.crt', testCa.certificate.trimEnd() + next);
   await files.look();
-  assert.equal(credentials.value.authorities, testAuthority.certificate + next);
+  assert.equal(credentials.value.authorities, testCa.certificate + next);
   assert.equal(files.logger.count('warn: '), 0);
   await files.write('ca.crt', next + issue('n2').certificate);
   await files.look();

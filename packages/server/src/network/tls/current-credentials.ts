@@ -7,7 +7,7 @@ import {
   type Credentials,
   type Expiring,
   type Expiry,
-  readAuthorities,
+  readCas,
   readPair,
   readRevocations,
 } from './credentials.ts';
@@ -26,10 +26,10 @@ export type CurrentCredentialsOptions = {
 };
 
 /** The time between two looks at the files, in milliseconds. */
-const lookIntervalMs = 10_000;
+const checkIntervalMs = 10_000;
 const dayMs = 24 * 60 * 60 * 1000;
 
-type Follower = (credentials: Credentials, before: Credentials) => void;
+type CredentialsListener = (credentials: Credentials, before: Credentials) => void;
 
 /** What the credentials are made of. Each part is replaced alone. Null: there is no file for it. */
 type Parts = {
@@ -47,7 +47,7 @@ type Parts = {
 export class CurrentCredentials {
   readonly #options: CurrentCredentialsOptions;
   readonly #parts: Parts;
-  readonly #followers = new Set<Follower>();
+  readonly #listeners = new Set<CredentialsListener>();
   #value: Credentials;
   #nextWarningMs = 0;
   #timer: Timer | null = null;
@@ -58,7 +58,7 @@ export class CurrentCredentials {
   static async open(options: CurrentCredentialsOptions): Promise<CurrentCredentials> {
     const credentials = new CurrentCredentials(options, await openParts(options));
     credentials.#warnOfExpiry();
-    credentials.#lookLater();
+    credentials.#scheduleReload();
     return credentials;
   }
 
@@ -73,8 +73,8 @@ export class CurrentCredentials {
   }
 
   /** Calls `use` with the credentials now, and again whenever they have changed. */
-  follow(use: Follower): void {
-    this.#followers.add(use);
+  follow(use: CredentialsListener): void {
+    this.#listeners.add(use);
     use(this.#value, this.#value);
   }
 
@@ -85,14 +85,14 @@ export class CurrentCredentials {
     await this.#looking;
   }
 
-  #lookLater(): void {
+  #scheduleReload(): void {
     if (this.#isClosed) return;
-    this.#timer = this.#options.clock.setTimer(lookIntervalMs, () => {
-      this.#looking = this.#look().then(() => this.#lookLater());
+    this.#timer = this.#options.clock.setTimer(checkIntervalMs, () => {
+      this.#looking = this.#reloadIfChanged().then(() => this.#scheduleReload());
     });
   }
 
-  async #look(): Promise<void> {
+  async #reloadIfChanged(): Promise<void> {
     const changes = await Promise.all(Object.values(this.#parts).map(async (part) => part?.look() ?? []));
     const changed = new Set(changes.flat());
     if (changed.size > 0) {
@@ -100,7 +100,7 @@ export class CurrentCredentials {
       this.#value = combine(this.#parts, this.#options.selfSigned);
       this.#nextWarningMs = 0;
       this.#options.logger.info({}, `new connections use the new content of ${[...changed].join(', ')}`);
-      for (const use of this.#followers) use(this.#value, before);
+      for (const use of this.#listeners) use(this.#value, before);
     }
     this.#warnOfExpiry();
   }
@@ -144,7 +144,7 @@ async function openParts(options: CurrentCredentialsOptions): Promise<Parts> {
     authorities:
       authorities === null || authorities === secret?.source.file
         ? null
-        : await open([authorities], (contents) => readAuthorities(authorities, contents, logger)),
+        : await open([authorities], (contents) => readCas(authorities, contents, logger)),
     revoked:
       revocations === null
         ? null
@@ -162,7 +162,7 @@ function combine(
   return {
     own: ownPair,
     calling: calling?.value.value ?? ownPair,
-    authorities: secret?.authoritiesWith(listed ?? '') ?? listed,
+    authorities: secret?.casWith(listed ?? '') ?? listed,
     secrets: secret?.value.secrets ?? [],
     revoked: revoked?.value ?? new Set(),
     expiries: [own, calling, authorities].flatMap((part) => (part === null ? [] : [part.value.expiry])),

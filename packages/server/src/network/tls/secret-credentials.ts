@@ -2,11 +2,11 @@ import { X509Certificate } from 'node:crypto';
 import type { CertifiedKey, MemberIdentity } from '@quorate/certificates';
 import {
   always,
-  authoritiesOf,
+  casOf,
   CertificateError,
   type ClusterSecrets,
   parseSecrets,
-  secretAuthorityName,
+  secretCaName,
 } from '@quorate/certificates/internal';
 import { certificateBlocks, pemBlocks, pemText } from '@quorate/protocol/internal';
 import type { Clock, Logger } from '@quorate/replica';
@@ -64,9 +64,9 @@ export class SecretCredentials {
   }
 
   /** The CAs of the secrets and of a file, as PEM. A secret's CA in the file does not count: it would outlast a rotation. */
-  authoritiesWith(pem: string): string {
+  casWith(pem: string): string {
     const others = certificateBlocks(pemBlocks(pem)).filter(
-      ({ text }) => !new X509Certificate(text).subject.includes(secretAuthorityName),
+      ({ text }) => !new X509Certificate(text).subject.includes(secretCaName),
     );
     return pemText(others) + this.#value.authorities;
   }
@@ -88,7 +88,7 @@ export class SecretCredentials {
     const valid = { from: always.from, until: new Date(issuedMs + lifetimeMs) };
     return {
       own: secrets[0].authority().issueMember(identity, valid),
-      authorities: authoritiesOf(secrets),
+      authorities: casOf(secrets),
       secrets: secrets.map(({ id, publicKey }) => ({ id, publicKey })),
       issuedMs,
     };

@@ -18,7 +18,7 @@ export function keyOfBytes(bytes: Uint8Array): Key {
 
 export function bytesOfKey(key: Key): Uint8Array {
   const bytes = new Uint8Array(key.length);
-  for (let place = 0; place < key.length; place += 1) bytes[place] = key.charCodeAt(place);
+  for (let position = 0; position < key.length; position += 1) bytes[position] = key.charCodeAt(position);
   return bytes;
 }
 

@@ -108,5 +108,5 @@ function stepsOf(written: readonly Wanted[], current: ReadonlyMap<Key, Entry>): 
 }
 
 function isEqual(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, place) => byte === other[place]);
+  return one.length === other.length && one.every((byte, index) => byte === other[index]);
 }

@@ -29,10 +29,10 @@ export function DifferenceView({ label, before, after }: DifferenceViewProps) {
         {label}. <span class="muted">{remarks[of]}</span>
       </figcaption>
       <pre class="content" tabIndex={0}>
-        {lines.slice(0, linesMax).map((line, place) => (
+        {lines.slice(0, linesMax).map((line, index) => (
           // Lines have no names, and may come again.
-          // oxlint-disable-next-line no-array-index-key -- their places are all that tells them apart
-          <Line key={place} line={line} />
+          // oxlint-disable-next-line no-array-index-key -- their indexes are all that tells them apart
+          <Line key={index} line={line} />
         ))}
         {lines.length > linesMax && <span class="skipped">{lines.length - linesMax} more lines</span>}
       </pre>

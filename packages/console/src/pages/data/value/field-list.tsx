@@ -5,10 +5,10 @@ import type { Field } from './protobuf.ts';
 export function FieldList({ fields }: { readonly fields: readonly Field[] }) {
   return (
     <ul class="fields">
-      {fields.map((field, place) => (
+      {fields.map((field, index) => (
         // Fields have no names, and the same number may come again.
-        // oxlint-disable-next-line no-array-index-key -- their places are all that tells them apart
-        <li key={place}>
+        // oxlint-disable-next-line no-array-index-key -- their indexes are all that tells them apart
+        <li key={index}>
           <span class="field-number">{field.number}</span> <span class="muted">{field.type}</span>{' '}
           {Array.isArray(field.value) ? (
             <FieldList fields={field.value as readonly Field[]} />

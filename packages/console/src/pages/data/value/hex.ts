@@ -24,8 +24,8 @@ export function parseHex(text: string): Uint8Array {
   const wrong = /[^0-9a-f]/i.exec(digits);
   if (wrong !== null) throw new Error(`"${wrong[0]}" is not a hexadecimal digit`);
   if (digits.length % 2 !== 0) throw new Error('the last byte has only one digit');
-  return Uint8Array.from({ length: digits.length / 2 }, (_, place) =>
-    Number.parseInt(digits.slice(2 * place, 2 * place + 2), 16),
+  return Uint8Array.from({ length: digits.length / 2 }, (_, index) =>
+    Number.parseInt(digits.slice(2 * index, 2 * index + 2), 16),
   );
 }
 

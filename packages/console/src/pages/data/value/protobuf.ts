@@ -102,7 +102,7 @@ const mark = [0x6b, 0x38, 0x73, 0x00]; // k8s and a zero byte
 
 /** Returns null if the value is no object of Kubernetes. */
 export function parseKubernetes(value: Uint8Array): KubernetesObject | null {
-  if (!mark.every((byte, place) => value[place] === byte)) return null;
+  if (!mark.every((byte, index) => value[index] === byte)) return null;
   const envelope = parseMessage(value.subarray(mark.length));
   const type = messageIn(envelope, 1);
   const fields = messageIn(envelope, 2);

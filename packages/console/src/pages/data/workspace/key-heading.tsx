@@ -25,9 +25,9 @@ export function KeyHeading({ name }: { readonly name: Key }) {
   const last = name.slice(folders.at(-1)?.length ?? 0);
   return (
     <DetailHeading>
-      {folders.map((folder, place) => (
+      {folders.map((folder, index) => (
         <a key={folder} href={addressOfView({ kind: 'prefix', prefix: folder, isOpened: true })}>
-          {shownKey(folder.slice(folders[place - 1]?.length ?? 0))}
+          {shownKey(folder.slice(folders[index - 1]?.length ?? 0))}
         </a>
       ))}
       {name === '' ? 'All keys' : shownKey(last)}

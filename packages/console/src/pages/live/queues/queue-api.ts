@@ -10,10 +10,10 @@ export type Queue = {
   /** How many are in the queue, with the owner. */
   readonly length: number;
   /** The first ones. The first of them is the owner. */
-  readonly places: readonly Place[];
+  readonly places: readonly QueueEntry[];
 };
 
-export type Place = {
+export type QueueEntry = {
   /** What the client has written about itself. May be empty. */
   readonly value: string;
   readonly lease: string;

@@ -9,13 +9,13 @@ import { type Column, Table } from '../../../components/table.tsx';
 import { useNow } from '../../../components/use-now.ts';
 import { RevokeLease } from '../leases/revoke-lease.tsx';
 import { durationText } from '../time-left.ts';
-import { type Place, type Queue, readQueues } from './queue-api.ts';
+import { type QueueEntry, type Queue, readQueues } from './queue-api.ts';
 
 const intervalMs = 2_000;
 const limit = 200;
 
 /** A place in a queue. The owner's `rank` is 0. */
-type Row = { readonly queue: Queue; readonly place: Place; readonly rank: number };
+type Row = { readonly queue: Queue; readonly place: QueueEntry; readonly rank: number };
 
 /** Locks and elections: who owns them, and who waits in which order. */
 export function QueuesView({ api }: { readonly api: Api }) {
@@ -118,6 +118,6 @@ function ordinal(rank: number): string {
 }
 
 /** `quorate lock` and many clients write who they are. Others can be told by their leases. */
-function nameOf({ value, lease }: Place): string {
+function nameOf({ value, lease }: QueueEntry): string {
   return value === '' ? `lease ${lease}` : value;
 }

@@ -2,13 +2,13 @@ import type { Api } from '../../../api/api.ts';
 import { idOf, numberOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
 
-/** A session of a client, in which a write that is repeated takes effect once. */
+/** A session of a client, in which a write that is retried takes effect once. */
 export type WriteSession = {
   readonly id: string;
   /** How long no write has used it, and after which time without one it ends. */
   readonly unusedMs: number;
   readonly idleMs: number;
-  /** The answers that are kept for repeated writes. */
+  /** The answers that are kept for retried writes. */
   readonly answers: number;
   readonly answerBytes: number;
 };

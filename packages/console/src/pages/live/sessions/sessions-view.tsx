@@ -21,7 +21,7 @@ const columns: readonly Column<WriteSession>[] = [
   { title: 'Their data', cell: ({ answerBytes }) => formatBytes(answerBytes), isNumber: true },
 ];
 
-/** The sessions in which repeated writes take effect once. */
+/** The sessions in which retried writes take effect once. */
 export function SessionsView({ api }: { readonly api: Api }) {
   const { value, error } = usePolled(async (signal) => readSessions(api, limit, signal), intervalMs);
   return (

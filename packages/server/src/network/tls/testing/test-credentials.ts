@@ -17,7 +17,7 @@ export function validInTests(days = 10_000): ValidTime {
   return { from: new Date(0), until: new Date(clockStartMs + days * 24 * 60 * 60 * 1000) };
 }
 
-export const testAuthority: CertificateAuthority = CertificateAuthority.create(validInTests());
+export const testCa: CertificateAuthority = CertificateAuthority.create(validInTests());
 
 /** A directory with the files of a member for TLS, and a clock that stands still. */
 export class TestCredentials {

@@ -28,15 +28,15 @@ export type ScratchSource = {
 };
 
 /** A store of no cluster, on a scratch engine. */
-export class StoreAside implements AsyncDisposable {
+export class ScratchStore implements AsyncDisposable {
   readonly store: Store;
   readonly #scratch: Scratch;
   readonly #signal: AbortSignal | undefined;
   #closing: Promise<void> | null = null;
 
   /** Once `signal` is aborted, the methods reject with its reason. */
-  static async open({ openScratch, signal }: ScratchSource): Promise<StoreAside> {
-    return new StoreAside(await openScratch(), signal);
+  static async open({ openScratch, signal }: ScratchSource): Promise<ScratchStore> {
+    return new ScratchStore(await openScratch(), signal);
   }
 
   private constructor(scratch: Scratch, signal: AbortSignal | undefined) {

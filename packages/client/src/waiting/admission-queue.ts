@@ -22,7 +22,7 @@ export type CallEnd = 'answered' | 'timed-out' | 'unserved';
  *
  * No call is refused as it enters, because a program that retries in a loop would then block its own event loop.
  */
-export class Backlog {
+export class AdmissionQueue {
   readonly #clock: Clock;
   readonly #lateError: () => QuorateError;
   readonly #waits = new Set<Wait>();

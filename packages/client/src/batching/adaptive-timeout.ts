@@ -1,14 +1,14 @@
-/** The limits of the patience, and what it is before anything was measured. */
+/** The limits of the timeout, and what it is before anything was measured. */
 const minMs = 50;
 const maxMs = 2_000;
 const firstMs = 200;
-/** The patience is so many times the usual time. */
+/** The timeout is so many times the usual time. */
 const factor = 4;
 /** How much the last batch counts in the usual time. */
 const weight = 1 / 8;
 
 /** How long a batch waits for the voters before its writes go to the leader. It follows the time that they usually take. */
-export class Patience {
+export class AdaptiveTimeout {
   #usualMs: number | null = null;
 
   get ms(): number {

@@ -1,10 +1,10 @@
 import {
   type Cluster,
   hasCode,
-  type Past,
-  type PastLease,
-  type PastMoment,
-  type PastSource,
+  type TargetState,
+  type TargetLease,
+  type TargetMoment,
+  type TargetStateSource,
   pastInHistory,
   revisionOf,
 } from '@quorate/client/internal/undo';
@@ -12,20 +12,20 @@ import { formatTime } from '../backup/parse-time.ts';
 import { CliError, messageOf, usageError } from '../cli-error.ts';
 import type { ProgressLine } from '../format/progress-line.ts';
 import type { Invocation } from '../invocation.ts';
-import type { ClusterBackup } from './backup-past.ts';
+import type { ClusterBackup } from './backup-target-state.ts';
 import { askMembers, earliestTimeOf, medianLagMs, momentAt, otherReading } from './member-times.ts';
-import type { RestoredPast } from './restored-past.ts';
+import type { RestoredTargetState } from './restored-target-state.ts';
 import type { UndoCommand } from './undo-options.ts';
 
 /** Finds the state that an undo goes back to: in the cluster's history, or else in the backup. */
-export class Pasts implements PastSource, AsyncDisposable {
+export class TargetStates implements TargetStateSource, AsyncDisposable {
   readonly #cluster: Cluster;
   readonly #request: UndoCommand;
   readonly #cli: Invocation;
   readonly #line: ProgressLine;
   #opened: ClusterBackup | null = null;
-  #scratch: RestoredPast | null = null;
-  #restored: Past | null = null;
+  #scratch: RestoredTargetState | null = null;
+  #restored: TargetState | null = null;
   #lagMs: Promise<number> | null = null;
 
   constructor(cluster: Cluster, request: UndoCommand, cli: Invocation, line: ProgressLine) {
@@ -35,10 +35,10 @@ export class Pasts implements PastSource, AsyncDisposable {
     this.#line = line;
   }
 
-  async open(): Promise<Past> {
+  async open(): Promise<TargetState> {
     const past = await this.#find();
-    let restored: Promise<Past | null> | null = null;
-    const leaseOf = async (id: bigint): Promise<PastLease> => {
+    let restored: Promise<TargetState | null> | null = null;
+    const leaseOf = async (id: bigint): Promise<TargetLease> => {
       const source = past.leaseOf === undefined ? await (restored ??= this.#restoreForLeases(past)) : past;
       const lease = (await source?.leaseOf?.(id)) ?? 'unknown';
       if (typeof lease === 'string') return lease;
@@ -49,7 +49,7 @@ export class Pasts implements PastSource, AsyncDisposable {
   }
 
   /** At cluster version 4 the history has keys whose TTL only the backup knows. Null without a backup of that revision. */
-  async #restoreForLeases({ description }: Past): Promise<Past | null> {
+  async #restoreForLeases({ description }: TargetState): Promise<TargetState | null> {
     try {
       const backup = await this.#backup();
       if (backup === null) return null;
@@ -62,7 +62,7 @@ export class Pasts implements PastSource, AsyncDisposable {
     }
   }
 
-  async #find(): Promise<Past> {
+  async #find(): Promise<TargetState> {
     if (this.#restored !== null) return this.#restored;
     const { to, origin } = this.#request;
     if (origin !== '') return (this.#restored = await this.#inNamedHistory());
@@ -83,7 +83,7 @@ export class Pasts implements PastSource, AsyncDisposable {
   }
 
   /** The members are not asked: their revisions and times are those of another timeline. */
-  async #inNamedHistory(): Promise<Past> {
+  async #inNamedHistory(): Promise<TargetState> {
     const { to, origin, options } = this.#request;
     if (options.snapshot !== undefined)
       return (await this.#openScratch()).fromFile(options.snapshot, this.#cli.context);
@@ -102,16 +102,20 @@ export class Pasts implements PastSource, AsyncDisposable {
     return backup.restore(located, { revision, atMs: wallMs, askedMs: to.atMs });
   }
 
-  async #openScratch(): Promise<RestoredPast> {
-    const loaded = await import('./restored-past.ts');
-    const observer: RestoredPast['observer'] = {
+  async #openScratch(): Promise<RestoredTargetState> {
+    const loaded = await import('./restored-target-state.ts');
+    const observer: RestoredTargetState['observer'] = {
       progress: (portion, step) => this.#line.update(portion, step),
       warn: (message) => this.#cli.context.stderr.write(`warning: ${message}\n`),
     };
-    return (this.#scratch ??= new loaded.RestoredPast(this.#request, observer, this.#cluster.call.signal));
+    return (this.#scratch ??= new loaded.RestoredTargetState(
+      this.#request,
+      observer,
+      this.#cluster.call.signal,
+    ));
   }
 
-  async #askMembers(askedMs: number): Promise<PastMoment | null> {
+  async #askMembers(askedMs: number): Promise<TargetMoment | null> {
     const answers = await askMembers(this.#cluster, this.#request.options, this.#cli);
     const moment = momentAt(answers, askedMs);
     const other = otherReading(answers, askedMs);
@@ -128,7 +132,7 @@ export class Pasts implements PastSource, AsyncDisposable {
   }
 
   /** Null unless the backup knows a later revision than the members. */
-  async #askBackup(askedMs: number, known: PastMoment | null) {
+  async #askBackup(askedMs: number, known: TargetMoment | null) {
     const isExact = known?.atMs === askedMs;
     try {
       const backup = await this.#backup();
@@ -157,7 +161,7 @@ export class Pasts implements PastSource, AsyncDisposable {
     const url =
       options.backupUrl ?? context.environment['QUORATE_BACKUP_URL'] ?? (await this.#configuredUrl());
     if (url === '') return null;
-    const loaded = await import('./backup-past.ts');
+    const loaded = await import('./backup-target-state.ts');
     this.#opened ??= await loaded.ClusterBackup.open(
       url,
       this.#cluster,
@@ -186,7 +190,7 @@ export class Pasts implements PastSource, AsyncDisposable {
   }
 
   /** Null if the revision is compacted. */
-  async #inHistory(moment: PastMoment): Promise<Past | null> {
+  async #inHistory(moment: TargetMoment): Promise<TargetState | null> {
     const { prefix } = this.#request;
     const { revision } = moment;
     try {
@@ -219,7 +223,7 @@ async function oldestRevision(cluster: Cluster, prefix: Uint8Array): Promise<num
   return low;
 }
 
-function notKept(moment: PastMoment | null, reach: string): CliError {
+function notKept(moment: TargetMoment | null, reach: string): CliError {
   if (moment === null) {
     return new CliError(
       'no member knows the revision of that time: it is before the first recorded timestamp',

@@ -1,11 +1,11 @@
-import type { FollowerListener } from './follower.ts';
+import type { MirrorListener } from './prefix-mirror.ts';
 import type { Step } from './mirror.ts';
 
 /** The most memory for the steps that one loop has not taken yet. */
 const backlogMaxBytes = 4 * 1024 * 1024;
 
 /** The steps that wait for one loop over a live value. */
-export class Backlog<Value> implements FollowerListener<Value> {
+export class StepBuffer<Value> implements MirrorListener<Value> {
   /** True at first, and after steps were dropped. The loop then goes straight to the present state. */
   mustCatchUp = true;
   #steps: { readonly step: Step<Value>; readonly bytes: number }[] = [];

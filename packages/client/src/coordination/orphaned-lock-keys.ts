@@ -9,7 +9,7 @@ import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 
 /** The creation revisions of the latest key that a call has claimed, and of the latest that was found without a call. */
-type Sweep = { claimed: number; stray: number; running?: LinkedSignal };
+type Sweep = { claimed: number; orphaned: number; running?: LinkedSignal };
 
 /** The sweeps of each key. They belong to the lease, because several clients may use it. */
 const sweepsOf = new WeakMap<Lease, Map<string, Sweep>>();
@@ -22,7 +22,7 @@ const checks = 12;
 export function claimKey(lease: Lease, key: Uint8Array, revision: number): boolean {
   const sweep = sweepsOf.get(lease)?.get(nameOf(key));
   if (sweep === undefined) return true;
-  if (revision <= sweep.stray) return false;
+  if (revision <= sweep.orphaned) return false;
   sweep.claimed = revision;
   return true;
 }
@@ -33,9 +33,9 @@ export function claimKey(lease: Lease, key: Uint8Array, revision: number): boole
  *
  * Begin while no call has the key. Ends early with the lease, with the client, or with the next sweep of the key.
  */
-export async function sweepStrayKey(caller: Caller, lease: Lease, key: Uint8Array): Promise<void> {
+export async function sweepOrphanedKey(caller: Caller, lease: Lease, key: Uint8Array): Promise<void> {
   const sweeps = sweepsOf.get(lease) ?? new Map<string, Sweep>();
-  const sweep = sweeps.get(nameOf(key)) ?? { claimed: 0, stray: 0 };
+  const sweep = sweeps.get(nameOf(key)) ?? { claimed: 0, orphaned: 0 };
   sweepsOf.set(lease, sweeps.set(nameOf(key), sweep));
   using running = new LinkedSignal(lease.lost);
   const { signal } = running;
@@ -47,7 +47,7 @@ export async function sweepStrayKey(caller: Caller, lease: Lease, key: Uint8Arra
     try {
       const [entry] = (await readPage(caller, { key }, { signal })).items;
       if (entry?.lease === lease.id && entry.createRevision > sweep.claimed) {
-        sweep.stray = Math.max(sweep.stray, entry.createRevision);
+        sweep.orphaned = Math.max(sweep.orphaned, entry.createRevision);
         const isSame = compare(key, 'createRevision', '=', entry.createRevision);
         await new Transaction(caller).if(isSame).then(operation.delete(key)).commit({ signal });
       }

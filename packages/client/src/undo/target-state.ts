@@ -1,7 +1,7 @@
 import { RangeRequest, type RangeResponse } from '@quorate/protocol';
 import { type Cluster, hasCode, type Pair, pagesAt, type ReadPage, rangeOf } from './entries.ts';
 
-export type PastMoment = {
+export type TargetMoment = {
   readonly revision: number;
   /** A time at which the revision was the latest. Null if nobody knows one. */
   readonly atMs: number | null;
@@ -9,36 +9,36 @@ export type PastMoment = {
   readonly askedMs: number | null;
 };
 
-export type PastDescription = PastMoment & { readonly source: 'history' | 'backup' };
+export type TargetDescription = TargetMoment & { readonly source: 'history' | 'backup' };
 
 /**
  * What a backup knows of a lease that the cluster does not have: the end of a TTL by this machine's clock, or that it is no
  * TTL with time left.
  */
-export type PastLease = { readonly endsAtMs: number } | 'ended' | 'unknown';
+export type TargetLease = { readonly endsAtMs: number } | 'ended' | 'unknown';
 
 /** The state that an undo goes back to. */
-export type Past = {
-  readonly description: PastDescription;
+export type TargetState = {
+  readonly description: TargetDescription;
   /** The number of its keys with the prefix. */
   readonly count: number;
   readonly read: ReadPage;
   /** Throws if the pair shows that this is not the cluster's past. */
   readonly check?: (pair: Pair) => void;
-  readonly leaseOf?: (id: bigint) => Promise<PastLease>;
+  readonly leaseOf?: (id: bigint) => Promise<TargetLease>;
 };
 
-export interface PastSource {
+export interface TargetStateSource {
   /** It is called again if the history was compacted meanwhile. */
-  open(): Promise<Past>;
+  open(): Promise<TargetState>;
 }
 
 /** Null if the revision is compacted. */
 export async function pastInHistory(
   cluster: Cluster,
   prefix: Uint8Array,
-  moment: PastMoment,
-): Promise<Past | null> {
+  moment: TargetMoment,
+): Promise<TargetState | null> {
   const { revision } = moment;
   try {
     const { count } = await cluster.client.rangePage(
@@ -53,11 +53,11 @@ export async function pastInHistory(
 }
 
 /** `range` reads a store into which the backup was restored. */
-export async function pastInStore(
+export async function targetStateInStore(
   prefix: Uint8Array,
-  moment: PastMoment,
+  moment: TargetMoment,
   range: (request: RangeRequest) => Promise<RangeResponse>,
-): Promise<Past> {
+): Promise<TargetState> {
   const ask = ({ from, to = Uint8Array.of(0) }: Parameters<ReadPage>[0], rest: Partial<RangeRequest>) =>
     range(RangeRequest.create({ key: from, rangeEnd: to, ...rest }));
   const read: ReadPage = async (keys, limit) => {

@@ -3,7 +3,7 @@ import { Run, runMaxMs } from '../simulation/run.ts';
 import type { Lesson, LessonStep } from './lesson.ts';
 
 /** A lesson that is being taken. Where it stands depends on the current time of its run, so it can go back. */
-export class Course {
+export class LessonProgress {
   readonly lesson: Lesson;
   readonly run: Run;
   /** When each step was begun by its button, and when it was done. */

@@ -13,7 +13,7 @@ const allKeys = { prefix: '' };
 /** etcd counts all remaining keys for every page, so pages are as large as the memory allows. */
 const page = { bytes: 8 * 1024 * 1024, keysMax: 10_000 };
 
-export type SideSettings = {
+export type ClusterReaderSettings = {
   /** Names it in errors: `the source`. */
   readonly name: string;
   readonly signal: AbortSignal;
@@ -21,11 +21,11 @@ export type SideSettings = {
 };
 
 /** One cluster of a migration, etcd or Quorate, which is only read. Its errors say which of the two has failed. */
-export class Side {
+export class ClusterReader {
   readonly #client: QuorateClient;
-  readonly settings: SideSettings;
+  readonly settings: ClusterReaderSettings;
 
-  constructor(client: QuorateClient, settings: SideSettings) {
+  constructor(client: QuorateClient, settings: ClusterReaderSettings) {
     this.#client = client;
     this.settings = settings;
   }

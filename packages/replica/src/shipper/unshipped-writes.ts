@@ -10,7 +10,7 @@ import type { Attempt } from './job.ts';
 import { isWriteWithoutRevision, type WriteTimes } from './write-times.ts';
 
 /** Notes in `WriteTimes` the writes that the bucket may lack: those that this process applies, and those of an earlier one. */
-export class Backlog {
+export class UnshippedWrites {
   /** Null once the log has timestamps. */
   #stall: ApplyStall | null;
   readonly #driver: Driver;

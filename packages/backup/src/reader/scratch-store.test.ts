@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { encodeCommand, thisMember, toKey } from '@quorate/kv';
 import { type BatchedWrite, IncrementRequest, RangeRequest, TxnRequest } from '@quorate/protocol';
 import { openDiskScratch } from '../node/disk-scratch.ts';
-import { StoreAside } from './store-aside.ts';
+import { ScratchStore } from './scratch-store.ts';
 
 test('a counter is restored to a revision within an entry, with the lease of its first increment', async () => {
   const key = Buffer.from('n');
@@ -16,12 +16,12 @@ test('a counter is restored to a revision within an entry, with the lease of its
   });
   const body = { $case: 'writeBatch', writeBatch: { writes, isAcknowledged: false } } as const;
   const data = encodeCommand({ requestId: undefined, body });
-  await using aside = await StoreAside.open({ openScratch: openDiskScratch });
-  await aside.applyThroughRevision([{ index: 1, term: 1, data }], 3);
-  const { kvs } = aside.store.range(RangeRequest.create({ key }), thisMember);
+  await using scratchStore = await ScratchStore.open({ openScratch: openDiskScratch });
+  await scratchStore.applyThroughRevision([{ index: 1, term: 1, data }], 3);
+  const { kvs } = scratchStore.store.range(RangeRequest.create({ key }), thisMember);
   assert.deepEqual(
     kvs.map(({ value, lease }) => [toKey(value), lease]),
     [['11', 1n]],
   );
-  assert.equal(aside.store.lease(1n)?.ttlSeconds, 60);
+  assert.equal(scratchStore.store.lease(1n)?.ttlSeconds, 60);
 });

@@ -7,8 +7,8 @@ import {
   type Entry,
   hasCode,
   type Pair,
-  type Past,
-  type PastMoment,
+  type TargetState,
+  type TargetMoment,
   revisionOf,
 } from '@quorate/client/internal/undo';
 import { printable } from '@quorate/protocol/printable';
@@ -16,7 +16,7 @@ import { openReader } from '../backup/open-reader.ts';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { formatId } from '../format/units.ts';
-import type { RestoredPast } from './restored-past.ts';
+import type { RestoredTargetState } from './restored-target-state.ts';
 import type { UndoCommand } from './undo-options.ts';
 
 /** It holds nothing that must be disposed of, because its content is not read. */
@@ -34,14 +34,14 @@ export class ClusterBackup {
   readonly #prefix: Uint8Array;
   /** The user has named a chain or another cluster, whose timeline need not be this cluster's. */
   readonly #isChosen: boolean;
-  readonly #restored: RestoredPast;
+  readonly #restored: RestoredTargetState;
 
   static async open(
     url: string,
     cluster: Cluster,
     { options, clusterId, origin, prefix }: UndoCommand,
     context: Context,
-    restored: RestoredPast,
+    restored: RestoredTargetState,
   ): Promise<ClusterBackup> {
     const id = formatId(clusterId);
     const reader = await openReader(
@@ -64,7 +64,7 @@ export class ClusterBackup {
     cluster: Cluster,
     prefix: Uint8Array,
     isChosen: boolean,
-    restored: RestoredPast,
+    restored: RestoredTargetState,
   ) {
     this.#restored = restored;
     this.#prefix = prefix;
@@ -100,7 +100,7 @@ export class ClusterBackup {
     return moment.chain === this.#reader.chains().at(-1);
   }
 
-  async restore(located: Located, moment: PastMoment): Promise<Past> {
+  async restore(located: Located, moment: TargetMoment): Promise<TargetState> {
     const restored = await this.#restored.from(located, moment);
     const { revision } = restored.description;
     if (this.#isChosen) return restored;

@@ -18,7 +18,7 @@ export type StartProbe = (
   leader: number,
 ) => Promise<Pick<Probe, 'stop'> & AsyncDisposable>;
 
-export type Illness = Recovery & {
+export type Impairment = Recovery & {
   /** The longest time without an answer. */
   readonly gapMs: number;
   readonly leaderChanges: number;
@@ -29,12 +29,12 @@ export type Illness = Recovery & {
 const quietMs = 3_000;
 const faultLastsMs = 7_000;
 
-/** Makes the leader ill while a probe runs, and ends the fault. */
-export async function measureIllness(
+/** Makes the leader unhealthy while a probe runs, and ends the fault. */
+export async function measureImpairment(
   cluster: Cluster,
   fault: FaultKind,
   start: StartProbe,
-): Promise<Illness> {
+): Promise<Impairment> {
   const never = new AbortController().signal;
   await using probe = await start(cluster.endpoints, (await awaitLeader(cluster, never)).leader);
   await sleep(quietMs);

@@ -26,8 +26,8 @@ export type LiveOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
-/** The methods of the client that a follower needs. */
-export type FollowingClient = {
+/** The methods of the client that a prefix mirror needs. */
+export type MirrorClient = {
   rangePage(range: KeyRange, options: PageOptions & CallOptions): Promise<RangePage>;
   watch(target: Bytes | KeyRange, options: WatchOptions): Watch;
 };
@@ -39,7 +39,7 @@ export type Source<Value> = {
   decode(entry: KeyValue): Decoded<Value> | Promise<Decoded<Value>>;
 };
 
-export interface FollowerListener<Value> {
+export interface MirrorListener<Value> {
   /** `bytes` is about the memory that the step holds. */
   stepped(step: Step<Value>, bytes: number): void;
   ended(): void;
@@ -53,11 +53,11 @@ const progressIntervalMs = 50;
 const overheadBytes = 384;
 
 /** Keeps a mirror equal to a range: reads it, watches it from that revision, and reads it again if the watch fails. */
-export class Follower<Value> {
+export class PrefixMirror<Value> {
   readonly mirror = new Mirror<Value>();
-  readonly listeners = new Set<FollowerListener<Value>>();
+  readonly listeners = new Set<MirrorListener<Value>>();
   isEnded = false;
-  readonly #client: FollowingClient;
+  readonly #client: MirrorClient;
   readonly #caller: Caller;
   readonly #source: Source<Value>;
   readonly #silenceMs: number;
@@ -73,7 +73,7 @@ export class Follower<Value> {
   #advance: AbortController | null = null;
   #nextProgressMs = Number.NEGATIVE_INFINITY;
 
-  constructor(client: FollowingClient, caller: Caller, source: Source<Value>, options: LiveOptions) {
+  constructor(client: MirrorClient, caller: Caller, source: Source<Value>, options: LiveOptions) {
     this.#client = client;
     this.#caller = caller;
     this.#source = source;
@@ -103,7 +103,7 @@ export class Follower<Value> {
     const { deadlineMs, timeoutMs } = timeLimitOf(options, settings);
     while (this.mirror.revision < revision) {
       if (options.signal?.aborted === true) throw cancelled(options.signal, 'none');
-      if (!this.#goesOn) throw closed();
+      if (!this.#isActive) throw closed();
       const nowMs = settings.clock.nowMs();
       if (nowMs >= deadlineMs) {
         const message = `the live value did not reach revision ${revision} within ${timeoutMs} ms; it is at revision ${this.mirror.revision}`;
@@ -120,19 +120,19 @@ export class Follower<Value> {
     }
   }
 
-  get #goesOn(): boolean {
+  get #isActive(): boolean {
     return !this.#call.signal.aborted && !this.#caller.isClosed;
   }
 
   async #follow(first: Watch): Promise<void> {
     try {
-      for (let watch: Watch | null = first; this.#goesOn; watch = null) {
+      for (let watch: Watch | null = first; this.#isActive; watch = null) {
         try {
           await this.#consume(watch ?? (await this.#read()));
         } catch (error) {
           if (!(error instanceof QuorateError)) throw error;
-          if (!this.#goesOn) return;
-          if (!hasMissedChanges(error)) this.#loseTouch(error);
+          if (!this.#isActive) return;
+          if (!hasMissedChanges(error)) this.#reportOutage(error);
           this.#failures += 1;
           await this.#caller.sender.pauses.before(this.#failures, this.#call.signal);
         }
@@ -204,15 +204,17 @@ export class Follower<Value> {
 
   async #checkSilence(): Promise<void> {
     const tickMs = Math.ceil(this.#silenceMs / ticksPerSilence);
-    while (this.#goesOn) {
+    while (this.#isActive) {
       const tick = this.#caller.sender.pauses.wait(tickMs, this.#call.signal);
       if (this.#quietTicks > 2) await this.#compareRevision(tickMs);
       await tick;
-      if (!this.#goesOn) return;
+      if (!this.#isActive) return;
       this.#quietTicks += 1;
       if (this.#quietTicks > 1) this.#watch?.requestProgress();
       if (this.#quietTicks === ticksPerSilence + 1)
-        this.#loseTouch(new QuorateError('unavailable', `no member has answered for ${this.#silenceMs} ms`));
+        this.#reportOutage(
+          new QuorateError('unavailable', `no member has answered for ${this.#silenceMs} ms`),
+        );
     }
   }
 
@@ -230,7 +232,7 @@ export class Follower<Value> {
     }
   }
 
-  #loseTouch(outage: QuorateError): void {
+  #reportOutage(outage: QuorateError): void {
     const { revision } = this.mirror;
     if (this.mirror.outage === null) this.#publish({ revision, changes: [], outage }, overheadBytes);
     else this.mirror.outage = outage;

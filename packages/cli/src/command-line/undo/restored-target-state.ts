@@ -1,14 +1,14 @@
 import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
 import { openDiskScratch } from '@quorate/backup/internal/node';
-import { type ReplayObserver, StoreAside } from '@quorate/backup/internal/reader';
+import { type ReplayObserver, ScratchStore } from '@quorate/backup/internal/reader';
 import { openSource, type Source } from '@quorate/backup/internal/source';
 import {
   forgetfulVersion,
-  type Past,
-  type PastLease,
-  type PastMoment,
-  pastInStore,
+  type TargetState,
+  type TargetLease,
+  type TargetMoment,
+  targetStateInStore,
 } from '@quorate/client/internal/undo';
 import { EngineError, type Store, thisMember } from '@quorate/kv';
 import { emptiedLeaseOf } from '@quorate/kv/internal';
@@ -19,11 +19,11 @@ import { formatId } from '../format/units.ts';
 import { namedClusterOf, type UndoCommand } from './undo-options.ts';
 
 /** Restores the state that an undo reads into a temporary store, which lasts until this is disposed of. */
-export class RestoredPast implements AsyncDisposable {
+export class RestoredTargetState implements AsyncDisposable {
   readonly observer: ReplayObserver;
   readonly #request: UndoCommand;
   readonly #signal: AbortSignal | undefined;
-  #aside: StoreAside | null = null;
+  #scratchStore: ScratchStore | null = null;
 
   constructor(request: UndoCommand, observer: ReplayObserver, signal: AbortSignal | undefined) {
     this.#request = request;
@@ -32,7 +32,7 @@ export class RestoredPast implements AsyncDisposable {
   }
 
   /** `--snapshot` */
-  async fromFile(name: string, { directory }: Context): Promise<Past> {
+  async fromFile(name: string, { directory }: Context): Promise<TargetState> {
     const { to, options, clusterId } = this.#request;
     if ('atMs' in to)
       throw usageError(
@@ -52,17 +52,17 @@ export class RestoredPast implements AsyncDisposable {
     return await this.from(source, { ...to, atMs: null, askedMs: null });
   }
 
-  async from(source: Source, moment: PastMoment): Promise<Past> {
-    const aside = await this.#restore(source).catch(reworded);
-    const { store } = aside;
+  async from(source: Source, moment: TargetMoment): Promise<TargetState> {
+    const scratchStore = await this.#restore(source).catch(reworded);
+    const { store } = scratchStore;
     const revision = source.kind === 'moment' ? store.revision : moment.revision;
     if (revision > store.revision || revision < store.compactedRevision) {
       const has = `revisions ${Math.max(1, store.compactedRevision)} to ${store.revision}`;
       throw new CliError(`${source.name} has ${has}, and not ${revision}`);
     }
-    const past = await pastInStore(this.#request.prefix, { ...moment, revision }, async (request) => {
+    const past = await targetStateInStore(this.#request.prefix, { ...moment, revision }, async (request) => {
       // This lets Ctrl-C through, also if the cluster has no keys to read.
-      await aside.pause();
+      await scratchStore.pause();
       // Whoever can read a backup has all of its keys. The cluster decides which of them the user may write.
       return store.range({ ...request, revision }, thisMember);
     });
@@ -70,22 +70,22 @@ export class RestoredPast implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#aside?.close();
+    await this.#scratchStore?.close();
   }
 
-  async #restore(source: Source): Promise<StoreAside> {
-    await this.#aside?.close();
+  async #restore(source: Source): Promise<ScratchStore> {
+    await this.#scratchStore?.close();
     // The content of a moment comes from such a store, so a second one would only take time and room.
     if (source.kind === 'moment')
-      return (this.#aside = await source.reader.openStore(source.moment, this.observer));
-    this.#aside = await StoreAside.open({ openScratch: openDiskScratch, signal: this.#signal });
-    await this.#aside.install(source.content());
-    return this.#aside;
+      return (this.#scratchStore = await source.reader.openStore(source.moment, this.observer));
+    this.#scratchStore = await ScratchStore.open({ openScratch: openDiskScratch, signal: this.#signal });
+    await this.#scratchStore.install(source.content());
+    return this.#scratchStore;
   }
 }
 
 /** Its timestamps are the cluster's. A snapshot may be later than the revision, and then lacks the leases that have ended since. */
-function leaseIn(store: Store, revision: number, id: bigint): PastLease {
+function leaseIn(store: Store, revision: number, id: bigint): TargetLease {
   const lease = store.lease(id) ?? emptiedLeaseOf(store, id);
   const { clusterVersion, version4EndRevision } = store.versions;
   const mayHaveForgotten = clusterVersion === forgetfulVersion || revision < version4EndRevision;

@@ -19,10 +19,10 @@ export type PatientSearchOptions = {
 const limits = { patienceMs: 20_000, retryMs: 2_000, reportAfterMs: 3_000 } as const;
 
 /**
- * Repeats a search until it has a result. It waits for a source that answers, however long the whole search takes. It rejects if
+ * Retries a search until it has a result. It waits for a source that answers, however long the whole search takes. It rejects if
  * the source is silent for 20 s, or still fails 20 s after its first failure. It resolves to null when the signal is aborted.
  */
-export async function searchPatiently(
+export async function searchWithRetries(
   search: (progress: Pick<Search, 'signal' | 'answered'>) => Promise<OwnBackup | null>,
   { source, waitsForAnswer, clock, signal, report }: PatientSearchOptions,
 ): Promise<OwnBackup | null> {

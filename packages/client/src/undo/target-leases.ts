@@ -1,5 +1,5 @@
 import { type Cluster, wallTimeOf, type Entry, hasCode } from './entries.ts';
-import type { Past } from './past.ts';
+import type { TargetState } from './target-state.ts';
 
 /** The only cluster version at which the lease of a TTL ends with its last key. */
 export const forgetfulVersion = 4;
@@ -8,7 +8,7 @@ export const forgetfulVersion = 4;
  * What has become of the lease that a key had.
  *
  * - `alive`: the cluster has it. `endsAtMs` is 0 unless it is a TTL.
- * - `forgotten`: it is a TTL that has time left, and only the past knows it.
+ * - `forgotten`: it is a TTL that has time left, and only the target state knows it.
  * - `ended`: it has expired or was revoked.
  * - `unknown`: it is gone, and may be a TTL that has time left.
  */
@@ -26,15 +26,15 @@ export function isLock({ key, lease }: Entry): boolean {
   );
 }
 
-/** Finds out what has become of the leases of a past. */
-export class PastLeases {
+/** Finds out what has become of the leases of a target state. */
+export class TargetLeases {
   readonly #cluster: Cluster;
-  readonly #past: Past;
+  readonly #target: TargetState;
   #mayHaveForgotten: Promise<boolean> | null = null;
 
-  constructor(cluster: Cluster, past: Past) {
+  constructor(cluster: Cluster, past: TargetState) {
     this.#cluster = cluster;
-    this.#past = past;
+    this.#target = past;
   }
 
   /** By id. It asks for all at the same time. */
@@ -58,9 +58,9 @@ export class PastLeases {
     }
     if (isLock(entry)) return { kind: 'ended' };
     // From version 5 on, the cluster knows the leases of all keys in its history.
-    const isInHistory = this.#past.description.source === 'history';
+    const isInHistory = this.#target.description.source === 'history';
     if (isInHistory && !(await (this.#mayHaveForgotten ??= this.#isForgetful()))) return { kind: 'ended' };
-    const known = (await this.#past.leaseOf?.(lease)) ?? 'unknown';
+    const known = (await this.#target.leaseOf?.(lease)) ?? 'unknown';
     if (typeof known === 'string') return { kind: known };
     return known.endsAtMs > wallTimeOf(this.#cluster) ? { kind: 'forgotten', ...known } : { kind: 'ended' };
   }
@@ -69,7 +69,7 @@ export class PastLeases {
     const { client, call } = this.#cluster;
     try {
       const { version, version4EndRevision = 0 } = await client.clusterVersion(call);
-      return version === forgetfulVersion || this.#past.description.revision < version4EndRevision;
+      return version === forgetfulVersion || this.#target.description.revision < version4EndRevision;
     } catch (error) {
       if (hasCode(error, 'unimplemented')) return false;
       throw error;
