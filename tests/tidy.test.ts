@@ -13,6 +13,7 @@ import { manifests } from './tidy/rules/manifests.ts';
 import { names } from './tidy/rules/names.ts';
 import { packageArrows } from './tidy/rules/package-arrows.ts';
 import { privateMembers } from './tidy/rules/private-members.ts';
+import { retiredNames } from './tidy/rules/retired-names.ts';
 import { slowPatterns } from './tidy/rules/slow-patterns.ts';
 import { sourceText } from './tidy/rules/source-text.ts';
 import { SourceParser } from './tidy/source-parser.ts';
@@ -25,6 +26,7 @@ const rules: readonly { readonly title: string; readonly rule: Rule }[] = [
   { title: 'packages import each other only along the arrows', rule: packageArrows },
   { title: 'no circles between files or folders', rule: folderCycles },
   { title: 'names say what is inside', rule: names },
+  { title: 'retired names stay retired', rule: retiredNames },
   { title: 'files and functions are short', rule: lengths },
   { title: 'every file is of use', rule: deadFiles },
   { title: 'no forgotten notes, local paths or silent suppressions', rule: sourceText },
@@ -246,6 +248,23 @@ describe('names', () => {
   test('an index.ts that is no entry is caught', () => {
     const path = 'packages/raft/src/log/index.ts';
     assertCaught(names, { [path]: '' }, `${path}:1:`, 'index.ts inside a package');
+  });
+});
+
+describe('retired names', () => {
+  const path = 'packages/raft/src/one.ts';
+
+  test('a class, a private member, a part of a name and a file are caught', () => {
+    for (const text of ['class Backlog {}', 'class A { #look() {} }', 'let isFounder;', 'let ownHistory;']) {
+      assertCaught(retiredNames, { [path]: `\n${text}\n` }, `${path}:2:`, 'is retired');
+    }
+    const file = 'packages/raft/src/stray-keys.ts';
+    assertCaught(retiredNames, { [file]: '' }, `${file}:1:`, 'orphaned lock key');
+  });
+
+  test('public names, stored names and similar words are fine', () => {
+    const text = "let founding, dateMs, historyId, isFound, updated, kill, follower = 'founders/';\n";
+    assert.deepEqual(check(retiredNames, { [path]: text }), []);
   });
 });
 
