@@ -1,4 +1,7 @@
-/** Says that a member of a cluster has a list and a token which would bootstrap a cluster with another id (FORMAT.md, "Bootstrap records"). */
+/**
+ * Says that a member of a cluster has a list and a token which would bootstrap a cluster with another id (FORMAT.md, "Bootstrap
+ * records").
+ */
 export type BootstrapRecord = { readonly bootstrapId: bigint; readonly clusterId: bigint };
 
 const pattern = /^founders\/([0-9a-f]{1,16})-([0-9a-f]{1,16})\.founders$/;

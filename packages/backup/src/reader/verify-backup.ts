@@ -20,8 +20,8 @@ export type Verification = {
 };
 
 /**
- * Reads every object of a chain, and restores each span into a scratch store from its start to its end. What retention removes meanwhile is no
- * problem. Rejects if the bucket fails.
+ * Reads every object of a chain, and restores each span into a scratch store from its start to its end. What retention removes
+ * meanwhile is no problem. Rejects if the bucket fails.
  */
 export async function verifyChain(
   reader: BackupReader,

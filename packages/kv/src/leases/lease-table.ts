@@ -138,7 +138,10 @@ export class LeaseTable {
     }
   }
 
-  /** A lease for one `key` or for `shared` use by keys is a wall-clock lease if its command has a wall-clock time. Throws `lease-exists`. */
+  /**
+   * A lease for one `key` or for `shared` use by keys is a wall-clock lease if its command has a wall-clock time. Throws
+   * `lease-exists`.
+   */
   grant(id: bigint, ttlSeconds: number, purpose: 'holder' | 'key' | 'shared' = 'holder'): void {
     assert(id !== 0n, 'the id of a lease is chosen before it is granted');
     assert(Number.isSafeInteger(ttlSeconds) && ttlSeconds > 0, 'a lease lives for a while');

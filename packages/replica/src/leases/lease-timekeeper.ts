@@ -81,8 +81,9 @@ export type LeaseCheckpoint = { readonly id: bigint; readonly remainingMs: numbe
  * Knows when leases end. Only the leader needs this, so it is active from the time when this member has applied an
  * entry of its own term until it is deposed. By then, all decisions of earlier leaders are applied. Each lease starts
  * with the remaining time from its last checkpoint, or with its whole TTL. A wall-clock lease gets no more than the time until
- * its logged end. From then on only the time that passes counts, and a checkpoint corrects a wall-clock time that disagrees. But if the voters
- * disagreed about the wall-clock time at the start, the majority's time shortens the inherited leases as soon as it is known.
+ * its logged end. From then on only the time that passes counts, and a checkpoint corrects a wall-clock time that disagrees.
+ * But if the voters disagreed about the wall-clock time at the start, the majority's time shortens the inherited leases as soon
+ * as it is known.
  *
  * The cost does not depend on the number of leases. A lease is checked when it may have expired, and when half of its
  * TTL has passed without a renewal. A renewal only sets the deadline.

@@ -145,7 +145,10 @@ export class TrueTimes {
     return `revision ${revision}, the latest from ${bornMs(revision)} to ${bornMs(revision + 1)} ms`;
   }
 
-  /** Whether one leader with a right clock made and uploaded the revisions on both sides of a time, and no change of users leaves it open. */
+  /**
+   * Whether one leader with a right clock made and uploaded the revisions on both sides of a time, and no change of users
+   * leaves it open.
+   */
   isWitnessed(dateMs: number): boolean {
     const births = this.#births.slice(
       this.#revisionAt(dateMs - precisionMs),

@@ -6,7 +6,10 @@ import { method } from '../../../api/method.ts';
 
 const revisionTimes = method<object, { readonly now_ms?: string }>('quorate/reports/revision-times');
 
-/** The wall-clock time of the cluster in milliseconds since 1970. The browser's clock may be wrong, or stand still while its host sleeps. */
+/**
+ * The wall-clock time of the cluster in milliseconds since 1970. The browser's clock may be wrong, or stand still while its
+ * host sleeps.
+ */
 async function readClusterTimeMs(api: Api, signal: AbortSignal): Promise<number> {
   const { members } = await readClusterReport(api, 1, signal);
   const samples = members.flatMap(({ isLearner, state }) => (isLearner ? [] : (state?.samples ?? [])));
