@@ -7,6 +7,7 @@ import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import { ServiceInstance, serviceTtlSeconds } from '../workload/service-instance.ts';
 import { servicePrefix, type TransactionCall } from '../workload/transaction-record.ts';
 import { Transactor } from '../workload/transactor.ts';
+import { UpdateSeries } from '../workload/update-series.ts';
 import { Contention } from './contention.ts';
 import type { LogReplay } from './log-replay.ts';
 import type { Workload } from './workload.ts';
@@ -18,7 +19,7 @@ const ledMaxMs = serviceTtlSeconds * 1000 + 6_000;
 /** The time limit of a client that nobody has configured. */
 const client = { timeoutMs: 5_000 };
 
-/** The programs that use `transact`, `lead` and `register` in a namespace. */
+/** The programs that use `transact`, `lead` and `register` in a namespace, and those that loop over `update`. */
 export class ServiceWorkload implements Workload {
   readonly #parts: RunParts;
   readonly #calls: TransactionCall[] = [];
@@ -49,6 +50,9 @@ export class ServiceWorkload implements Workload {
     for (const name of ['t0', 't1', 't2']) {
       this.#transactors.start(name, {}, async (program) => new Transactor(program, this.#calls).run());
     }
+    const series = new UpdateSeries();
+    for (const name of ['series0', 'series1', 'series2'])
+      this.#transactors.start(name, {}, async (program) => series.run(program));
     const intercept: Interceptor = {
       failed: ({ details }) => {
         if (details.endsWith('too many requests')) this.#overloadedUs = this.#parts.kernel.nowUs;
