@@ -15,13 +15,14 @@ const namesMax = 1_000;
  * a deletion of its key removes it. A process with the old adapter may write it again: then the later entry counts.
  *
  * An old name with `::` may belong to a namespace or to the cache without one. That cache reads it by its key if it has
- * no entry of its own, but does not list it, and `clear` only leaves a mark that ends the reading.
+ * no entry of its own, but does not list it. `clear` does not delete it, but writes a marker key, after which that cache
+ * ignores all such names.
  */
 export class Keyv6Space {
   readonly #root: KeySpace;
   readonly #start: string;
   readonly #oldStart: string;
-  /** The name of the mark. Null in a namespace. */
+  /** The name of the marker key that `clear` writes. Null in a namespace. */
   readonly #clearedMark: string | null;
 
   constructor(root: KeySpace, storeNamespace: string, namespace: string) {

@@ -8,7 +8,7 @@ const cleanupMaxMs = 1000;
 const silenceMaxMs = 30_000;
 
 /**
- * Contains a folder that hangs, as a mount of NFS does without its server. A system call cannot be cancelled, so an operation
+ * Isolates a folder that hangs, as a mount of NFS does without its server. A system call cannot be cancelled, so an operation
  * is abandoned instead: its caller gets an error, and it cleans up by itself if the folder returns.
  */
 export class HangGuard {

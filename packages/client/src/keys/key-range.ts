@@ -83,7 +83,7 @@ export function checkRangeCall<Options extends object>(
   names.check(where, options, surplus);
 }
 
-/** What a range has beside its bounds is not lost if the options have it too. */
+/** The range without the options, such as `limit`, that `options` has too. They are read from there, so none is lost. */
 function withoutOptions(range: KeyRange, options: object): KeyRange {
   if (typeof range !== 'object' || range === null || typeof options !== 'object') return range;
   const isOption = (name: string): boolean => name in rangeAdvice.instead && name in Object(options);

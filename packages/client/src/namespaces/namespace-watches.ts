@@ -74,7 +74,7 @@ class NamespaceWatcher extends Watcher implements Ongoing {
     super.fail(innerError(this.#caller.prefix, error));
   }
 
-  /** Closing rewinds too. A watcher outside of a stream enters the scope again when it is assigned. */
+  /** Leaves the scope along with the stream, until `assign` adds it again. `close` calls this, so it needs no override. */
   override rewind(): void {
     this.#caller.scope.delete(this);
     super.rewind();

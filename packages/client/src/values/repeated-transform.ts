@@ -75,7 +75,10 @@ function textsOf(items: readonly unknown[]): string[] {
   return items.map((item) => JSON.stringify(item));
 }
 
-/** The index at which each given item was read, because it may have moved. Null if the program has converted that item back. */
+/**
+ * The index at which each given item was read, because it may have moved. An item that was not read keeps its own index. Null if
+ * the item has its stored form already. Also null if the program gives the stored form of the origin too, so that this item is new.
+ */
 function originsOf(
   stored: readonly string[],
   read: readonly string[],

@@ -39,8 +39,9 @@ const defaultOptions: Required<WatchOptions> = {
 
 /** Shorter ranges are limited by their number alone, so that nobody is refused because of the long ones of others. */
 const longRangeBytes = 1024;
-/** A slice is at most this part of the memory for events, so that many cohorts can have one, but not smaller than this. */
+/** Slices shrink so that this many fit into `totalMaxBytes`, and many cohorts can have one. */
 const slicesMin = 32;
+/** They do not shrink below this size. */
 const sliceMinBytes = 64 * 1024;
 
 /**
@@ -58,7 +59,7 @@ export class WatchHub {
   readonly #cohorts = new Cohorts();
   readonly #guard: StoreGuard;
   readonly #queuesMaxBytes: number;
-  /** It has the changes of the store. Null while a snapshot is installed. */
+  /** What deliveries need, such as the store's changes. Null before the first `resume`, and while a snapshot is installed. */
   #parts: DeliveryParts | null = null;
   /**
    * The revision up to which synced watchers have received everything. It is that of the store, unless a snapshot is being
@@ -70,7 +71,7 @@ export class WatchHub {
   #longRangesBytes = 0;
   /** The size of all notices that wait for clients. */
   #bufferedBytes = 0;
-  /** What remained of that when queues were last rewound, or less. */
+  /** The lowest `#bufferedBytes` that `#makeRoom` has seen since it last rewound queues. */
   #keptBytes = 0;
   #wake: () => void = () => undefined;
 

@@ -3,9 +3,9 @@ export type LeaseRecord = {
   readonly id: bigint;
   readonly client: string;
   readonly ttlSeconds: number;
-  /** Whether it is the time to live of keys, which a new leader judges by the wall clock. */
+  /** Whether it is a wall-clock lease, as for the TTL of keys: a new leader takes its end from the wall-clock time. */
   readonly isForKeys?: boolean;
-  /** Whether an earlier lease had its id. No later one has. */
+  /** Whether an earlier lease had its id. If so, it must be the last with that id, because the check uses the last one's end. */
   readonly reusesId?: boolean;
   /** The times at which the successful requests for the grant and for renewals were sent. */
   readonly promisedUs: number[];

@@ -279,7 +279,7 @@ class TimeSearch {
     let early: Required<SegmentTimeMark> | null | undefined;
     for (const object of this.#segments.filter((segment) => segment.index > from.index)) {
       const segment = await this.#fetch(object);
-      // The older format has only the higher of two uncertain timestamps. But no entry took effect after one that follows it.
+      // The older format has only the upper bound of an uncertain time. But no entry took effect after one that follows it.
       if (early && early.index <= object.index) early = undefined;
       if (early === undefined && lacksEarliest(segment)) early = await this.#earlyMarkAfter(object);
       for (const mark of segment.marks) {
