@@ -17,9 +17,10 @@ const everyHost: Swap = {
 async function run(
   slip: Slip & Pick<SlipPlan, 'troubles' | 'hasBackup'>,
   isToldNew = false,
+  seed = 1,
 ): Promise<SlipFigures & { readonly story: string }> {
   const trace = new Trace(new Kernel(), 'story');
-  const plan = drawPlan(1, { members: 3, mode: 'pipelined', faults: [] });
+  const plan = drawPlan(seed, { members: 3, mode: 'pipelined', faults: [] });
   const { violation, figures } = await runSlips(plan, { ...slip, isToldNew, replacesItself: true }, trace);
   assert.equal(violation, null, violation?.explanation);
   return { ...figures, story: trace.lines.join('\n') };
@@ -74,11 +75,9 @@ const oldCopies = { kind: 'old-copies', hosts: [0, 1, 2], taken: 'stopped', othe
 
 test('a real volume that returns to old copies stops their cluster, and either side can be kept', async () => {
   for (const keeps of ['real', 'copies'] as const) {
-    const { timelines, otherTimelineStops, staleAlarms, story } = await run({
-      ...oldCopies,
-      back: [1],
-      keeps,
-    });
+    // With this seed, the real cluster commits writes after its volumes are copied.
+    const slip = { ...oldCopies, back: [1], keeps };
+    const { timelines, otherTimelineStops, staleAlarms, story } = await run(slip, false, 3);
     assert.deepEqual(
       { timelines, otherTimelineStops, staleAlarms },
       { timelines: 2, otherTimelineStops: 1, staleAlarms: 1 },
