@@ -193,3 +193,27 @@ test('in an overload, a write is refused with those right behind it, and abandon
   writes.expire(clock.monotonicMs());
   assert(isTaken(5000, client), 'when the abandoned ones are taken for lost');
 });
+
+test('after a failover, writes close to their deadline are proposed only as others commit', async () => {
+  for (const [nowMs, batches, withoutEffect] of [
+    [700, [30, 0], 0],
+    [900, [8, 8], 14],
+  ] as const) {
+    const writes = new PendingWrites({ maxCount: 100, maxBytes: 1000 }, new ManualClock());
+    writes.expire(0);
+    const codes = Array.from({ length: 30 }, async (_, at) =>
+      codeOf(writes.add(at, data, { deadlineMs: 1000 })),
+    );
+    writes.takeBatch(toTerm(2));
+    writes.expire(nowMs);
+    writes.termApplied(toTerm(3));
+    const first = writes.takeBatch(toTerm(3));
+    assert.equal(writes.hasWaiting, false);
+    writes.settle(0, { ok: true, response });
+    assert.deepEqual([first.length, writes.takeBatch(toTerm(3)).length], batches);
+    void writes.add(30, data, { deadlineMs: 2000 });
+    writes.expire(1000);
+    assert.equal(writes.hasWaiting, true);
+    assert.equal((await Promise.all(codes)).filter((code) => code === 'no-leader').length, withoutEffect);
+  }
+});

@@ -9,7 +9,10 @@ import { type AdmissionClock, WriteAdmission } from './write-admission.ts';
 type PendingWrite = {
   readonly sequence: number;
   readonly data: Uint8Array;
+  readonly addedMs: MonotonicMs;
   readonly deadlineMs: MonotonicMs;
+  /** Whether a failover has lost it, and has left it less than `lateShare` of its time. */
+  isLate: boolean;
   readonly resolve: (response: CommandResponse) => void;
   readonly reject: (error: Error) => void;
   readonly signal: CancelSignal | undefined;
@@ -49,6 +52,12 @@ const batchMaxProposals = 1024;
 const batchMaxBytes = 1024 * 1024;
 /** More than an encoded compaction or alarm takes. */
 const compactionMaxBytes = 128;
+/**
+ * Late writes that commit after their deadline only delay others. So a new leader gets `lateWritesStep` of them, and as many more
+ * for each write that it commits.
+ */
+const lateShare = 1 / 5;
+const lateWritesStep = 8;
 
 /**
  * The writes of this member's clients that have no answer yet.
@@ -72,10 +81,14 @@ export class PendingWrites {
   #releasedBytes = 0;
   #bytes = 0;
   #failures = 0;
+  #lateAllowance = lateWritesStep;
+  /** The time of the latest tick. */
+  #nowMs: MonotonicMs;
   #earliestDeadlineMs: MonotonicMs = Number.POSITIVE_INFINITY;
 
   constructor(limits: { readonly maxCount: number; readonly maxBytes: number }, clock: AdmissionClock) {
     this.admission = new WriteAdmission(clock, limits.maxCount);
+    this.#nowMs = clock.monotonicMs();
     this.#maxCount = limits.maxCount;
     this.#maxBytes = limits.maxBytes;
   }
@@ -94,8 +107,10 @@ export class PendingWrites {
     return this.#failures;
   }
 
+  /** Whether a write may be proposed now. */
   get hasWaiting(): boolean {
-    return this.#waiting.size > 0;
+    if (this.#lateAllowance > 0) return this.#waiting.size > 0;
+    return this.#waiting.values().next().value?.isLate === false;
   }
 
   get hasHeld(): boolean {
@@ -161,7 +176,9 @@ export class PendingWrites {
     const write: PendingWrite = {
       sequence,
       data,
+      addedMs: this.#nowMs,
       deadlineMs: call.deadlineMs,
+      isLate: false,
       resolve,
       reject,
       signal,
@@ -192,6 +209,7 @@ export class PendingWrites {
     for (const write of this.#waiting) {
       if (
         batch.length >= batchMaxProposals ||
+        (write.isLate && this.#lateAllowance === 0) ||
         (batch.length > 0 && bytes + write.data.length > batchMaxBytes)
       ) {
         break;
@@ -205,6 +223,7 @@ export class PendingWrites {
         continue;
       }
       this.#waiting.delete(write);
+      if (write.isLate) this.#lateAllowance -= 1;
       write.proposedTerm = term;
       write.stages?.awaitLog('write');
       batch.push({ id: write.sequence, data: write.data });
@@ -218,6 +237,7 @@ export class PendingWrites {
     const write = this.#pending.get(sequence);
     if (write === undefined) return this.admission.dropped(sequence);
     if (write.proposedTerm === null) return;
+    if (write.isLate) this.#lateAllowance += 1;
     if (reason === 'uncommitted-limit') {
       write.proposedTerm = null;
       this.#fail(
@@ -233,6 +253,7 @@ export class PendingWrites {
   settle(sequence: number, outcome: ApplyResult['outcome'], index?: number): void {
     const write = this.#pending.get(sequence);
     this.admission.applied(sequence, write?.ticket);
+    this.#lateAllowance = Math.min(this.#lateAllowance + lateWritesStep, this.#maxCount);
     if (write === undefined) {
       return; // Its caller has an answer already.
     }
@@ -253,8 +274,10 @@ export class PendingWrites {
    */
   termApplied(term: Term): void {
     this.admission.forgetAbandoned();
+    this.#lateAllowance = lateWritesStep;
     for (const write of this.#pending.values()) {
       if (write.proposedTerm !== null && write.proposedTerm < term) {
+        write.isLate = write.deadlineMs - this.#nowMs < lateShare * (write.deadlineMs - write.addedMs);
         this.#backToWaiting(write);
       }
     }
@@ -277,6 +300,7 @@ export class PendingWrites {
 
   /** Fails writes whose deadline has passed. */
   expire(nowMs: MonotonicMs): void {
+    this.#nowMs = nowMs;
     this.admission.tick(nowMs);
     if (nowMs < this.#earliestDeadlineMs) {
       return;
