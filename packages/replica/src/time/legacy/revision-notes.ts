@@ -35,6 +35,7 @@ export class RevisionNotes implements Feature {
   #leaderCommit = 0;
   /** When the leader was last heard. It may have committed more since. */
   #heardMs = 0;
+  #appendHeardMs = 0;
   /** When the leader logs what is unmarked. What a member finds at its start is due at once, because it may not run for long. */
   #dueMs = Number.NEGATIVE_INFINITY;
   #phase: 'collecting' | 'asking' | 'ready' = 'collecting';
@@ -59,8 +60,15 @@ export class RevisionNotes implements Feature {
     this.#stall.observe();
     if (input.type !== 'message') return;
     const { message } = input;
+    const { core, clock } = this.#driver;
     if (message.type === 'append-request') this.#leaderCommit = Math.max(this.#leaderCommit, message.commit);
-    if (message.from === this.#driver.core.leader) this.#heardMs = this.#driver.clock.monotonicMs();
+    if (message.from !== core.leader) return;
+    const nowMs = clock.monotonicMs();
+    if (message.type === 'append-request') {
+      if (message.commit > Math.min(message.previousIndex, core.commit)) this.#retractHeartbeats();
+      this.#appendHeardMs = nowMs;
+    }
+    this.#heardMs = nowMs;
   }
 
   applied(): void {
@@ -94,6 +102,15 @@ export class RevisionNotes implements Feature {
     if (isStopped || core.configuration.voters.length > 1) return;
     this.#offsetMs = this.#wallClock.ownMs();
     if (this.#append()) persister.flush();
+  }
+
+  /** The leader has committed entries without this member. Its heartbeats hid that, because their commit index ends with this log. */
+  #retractHeartbeats(): void {
+    if (this.#heardMs === this.#appendHeardMs) return;
+    const latest = this.#latest;
+    latest.untilMs = Math.min(latest.untilMs, this.#appendHeardMs);
+    if (latest.untilMs < latest.fromMs) latest.revision = 0;
+    this.#isCurrent = false;
   }
 
   #endIfRaised(): void {
