@@ -81,7 +81,9 @@ class CrossingSearch {
       const { start, segments, end } = place.span;
       let previous: LogTimeMark = start;
       for (const object of segmentsBetween(segments, start.index, end)) {
-        const { lowMs, highMs } = object.range ?? { lowMs: previous.wallMs, highMs: object.wallMs };
+        // A snapshot from just before the first timestamp is named by its uploader, and may seem later than that timestamp.
+        const fromMs = Math.min(previous.wallMs, previous === start ? chainStartMs(start.chain) : Infinity);
+        const { lowMs, highMs } = object.range ?? { lowMs: fromMs, highMs: object.wallMs };
         const segment = lowMs <= this.#wallMs && this.#wallMs < highMs ? await this.#fetch(object) : null;
         const crossings =
           segment instanceof BackupError
