@@ -42,13 +42,16 @@ export class HistoryTimes implements RunObserver {
 
   /** `revisions` has the revision after each of the `entries`, which begin with index 1. */
   judge(entries: readonly Entry[], revisions: readonly number[]): Violation | null {
-    const madeMs = [0, 0];
+    let madeMs = [0, 0];
     let stampMs: number | undefined;
     for (const [at, entry] of entries.entries()) {
       const nowMs = this.#committedMs[entry.index] ?? 0;
       const command = entry.kind === 'command' ? decodeCommand(entry.data) : null;
+      const isFirst = stampMs === undefined;
       stampMs = command?.timestampMs ?? stampMs;
       const loggedMs = stampMs === undefined ? undefined : this.#loggedMs.get(`${entry.term}/${entry.index}`);
+      // From the first timestamp on, the time of logging counts, and the entries before it were logged no later.
+      if (isFirst && loggedMs !== undefined) madeMs = madeMs.map((each) => Math.min(each, loggedMs));
       while (madeMs.length <= (revisions[at] ?? 0)) madeMs.push(loggedMs ?? nowMs);
       if (command === null || toBackupEntry(entry).data === null) continue;
       const fault = this.#wrongTimestamp(stampMs, loggedMs) ?? this.#faultOf(command, madeMs, nowMs);
