@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeCommand } from '@quorate/kv';
+import { withTimestamp } from '@quorate/kv/internal';
 import type { TimeMark } from '@quorate/protocol';
 import { catalogOf } from '../../format/catalog.ts';
 import { type BackupObject, newChainName, objectName } from '../../format/object-name.ts';
@@ -195,5 +196,27 @@ test('unrecorded times offer no revisions if the names after them are from a wro
   await assert.rejects(
     locate(9, marks(7, 8), { ...next, wallMs: 86_400_000 }),
     /clocks .* disagree\. Choose a state/,
+  );
+});
+
+test('the first timestamps count even if the snapshot before them has a later name', async () => {
+  const command = encodeCommand({
+    requestId: undefined,
+    body: { $case: 'markTimes', markTimes: { marks: [] } },
+  });
+  const marks = [3990, 4050].map((wallMs, at) => ({
+    index: 6 + at,
+    revision: 6 + at,
+    wallMs,
+    earliestMs: wallMs,
+  }));
+  const entries = marks.map(({ index, wallMs }) => ({
+    index,
+    term: 2,
+    data: withTimestamp(command, { wallMs, stepMs: 0, isFirst: index === 6 }),
+  }));
+  assert.equal(
+    await revisionIn(encodeSegment(chain, 0, { entries, marks }), [], { ...start, wallMs: 4020 }),
+    6,
   );
 });
