@@ -1,5 +1,5 @@
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { thisMember } from '@quorate/kv';
+import { EngineError, thisMember } from '@quorate/kv';
 import type { RaftCore } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import { type BackupFigures, BackupWorkload } from './backup-workload.ts';
@@ -132,6 +132,9 @@ class Run {
   readonly #plain: PlainWorkload | null;
   readonly #services: ServiceWorkload | null;
   #recovery: Recovery | null = null;
+  #firstRecovery: Recovery | null = null;
+  /** The hosts whose members read all their records after each entry: see `#scrubNext`. */
+  readonly #scrubbed = new Set<number>();
   #violation: Violation | null = null;
   readonly #snapshotCounts = new SnapshotCounts();
   #slips: SlipFigures | null = null;
@@ -258,7 +261,7 @@ class Run {
         operations: this.#recorder.counts,
         messages: this.#cluster.network.counts,
         deaths: this.#deaths,
-        recoveryMs: this.#recovery?.tookMs ?? 0,
+        recoveryMs: this.#firstRecovery?.tookMs ?? 0,
         undecided: this.#undecided,
         snapshots: this.#snapshotCounts.figures,
         locks: this.#locks.figures,
@@ -305,7 +308,7 @@ class Run {
         this.#noteLeader(member, core);
         this.#snapshotCounts.observe(member.host, input);
         if (input.type === 'applied') {
-          this.#observeStore(member, false);
+          this.#observeStore(member, this.#scrubbed.has(member.host));
         } else if (input.type === 'snapshot-installed') {
           this.#observeStore(member, true);
         } else if (input.type === 'tick') {
@@ -324,7 +327,7 @@ class Run {
     const isUpgraded = this.#upgrades.finish((violation) => this.#report(violation));
     // A call that was in flight when the faults ended may be acknowledged after the recovery.
     const revisions = new Set(this.#cluster.usable.flatMap(({ store }) => store?.revision ?? []));
-    return isUpgraded && this.#haveWorkloadsSettled() && revisions.size <= 1;
+    return isUpgraded && this.#haveWorkloadsSettled() && revisions.size <= 1 && !this.#scrubNext();
   }
 
   /** Ends the faults and the clients. */
@@ -336,6 +339,16 @@ class Run {
     this.#injector.stop();
     this.#cluster.retireUnknownMembers();
     this.#upgrades.stop();
+    this.#checkRecovery();
+    if (this.#cluster.returning.size === 0) return;
+    this.#cluster.afterMs(60_000, () => {
+      for (const name of this.#cluster.returning) {
+        this.#report({ property: 'liveness', explanation: `${name} is no member a minute after the faults` });
+      }
+    });
+  }
+
+  #checkRecovery(): void {
     this.#recovery = new Recovery({
       kernel: this.#kernel,
       trace: this.#trace,
@@ -344,13 +357,32 @@ class Run {
       recorder: this.#recorder,
       report: (violation) => this.#report(violation),
     });
+    this.#firstRecovery ??= this.#recovery;
     this.#recovery.start();
-    if (this.#cluster.returning.size === 0) return;
-    this.#cluster.afterMs(60_000, () => {
-      for (const name of this.#cluster.returning) {
-        this.#report({ property: 'liveness', explanation: `${name} is no member a minute after the faults` });
-      }
-    });
+  }
+
+  /**
+   * Makes a member meet a bit that has flipped in its engine, which may lie unread until the final checks. A start reads the tables of all
+   * commits, and a digest all records. The cluster, which has recovered without that, must then recover again. False if no such member is left.
+   */
+  #scrubNext(): boolean {
+    const member = this.#cluster.usable.find(
+      (each) => this.#injector.flippedInState.has(each) && !this.#scrubbed.has(each.identity.host),
+    );
+    if (member === undefined) return false;
+    try {
+      this.#judgeMember(member);
+    } catch (error) {
+      if (!(error instanceof EngineError && error.code === 'damaged')) throw error;
+      this.#trace.story(member.identity.name, `is judged after its repair: ${error.message}`);
+    }
+    this.#scrubbed.add(member.identity.host);
+    this.#servingSinceUs = null;
+    this.#quietSinceUs = null;
+    member.kill(false);
+    this.#cluster.release(member);
+    this.#checkRecovery();
+    return true;
   }
 
   #haveWorkloadsSettled(): boolean {
@@ -372,10 +404,7 @@ class Run {
       if (answer !== null) this.#checkers.acknowledged({ client, call, answer });
     }
     const records = [...this.#recorder.records, ...plainRecords];
-    for (const member of this.#cluster.usable) {
-      this.#observeStore(member.identity, true);
-      if (this.#recovery?.includes(member) === true) this.#judgeDurability(member);
-    }
+    for (const member of this.#cluster.usable) this.#judgeMember(member);
     this.#checkers.revisionOrder.finish((index) => replay.commandsUpTo(index));
     for (const request of replay.requests) {
       this.#checkers.atMostOnce.observe(request, request.index);
@@ -406,6 +435,11 @@ class Run {
       const wrong = workload.judge(replay);
       if (wrong !== null) this.#report(wrong);
     }
+  }
+
+  #judgeMember(member: SimulatedMember): void {
+    this.#observeStore(member.identity, true);
+    if (this.#recovery?.includes(member) === true) this.#judgeDurability(member);
   }
 
   #judgeDurability(member: SimulatedMember): void {

@@ -1,6 +1,7 @@
 import { balancerScenarios } from './behind-balancer.ts';
 import { backupScenarios } from './continuous-backup.ts';
 import { crashDuringApply } from './crash-during-apply.ts';
+import { damagedSegment } from './damaged-segment.ts';
 import { damagedSnapshot } from './damaged-snapshot.ts';
 import { damagedState } from './damaged-state.ts';
 import { downtimeScenarios } from './expiry-in-downtime.ts';
@@ -44,6 +45,7 @@ export const scenarios: readonly Scenario[] = [
   powerLossAfterRename,
   damagedSnapshot,
   damagedState,
+  damagedSegment,
   misdirectedRepair,
   laggingFollower,
   halfWrittenSnapshot,
