@@ -48,8 +48,9 @@ export function encodeCommit(
   target: Uint8Array,
 ): Commit {
   const { records, removedPositions, facts, removedFacts } = batch;
-  const table = Buffer.from(target.buffer, target.byteOffset, tableLength);
-  const view = new DataView(target.buffer, target.byteOffset, target.length);
+  const { buffer, byteOffset } = target;
+  const table = Buffer.from(buffer, byteOffset, tableLength);
+  const view = new DataView(buffer, byteOffset, target.length);
   let [row, at, sum] = [headBytes, tableLength, 0];
   const addRow = (key: ItemKey, length: number): void => {
     view.setUint32(row, length, true);
@@ -67,7 +68,7 @@ export function encodeCommit(
     view.setUint32(at + 4, header.length, true);
     target.set(header, at + itemHeadBytes);
     target.set(value, end - value.length);
-    const checksum = crc32(target.subarray(at + 4, end), seedOf(key));
+    const checksum = crc32(new Uint8Array(buffer, byteOffset + at + 4, end - at - 4), seedOf(key));
     view.setUint32(at, checksum, true);
     sum ^= checksum;
     addRow(key, end - at);
@@ -110,14 +111,16 @@ export function forEachRow(
 ): void {
   const view = new DataView(table.buffer, table.byteOffset, table.length);
   const namesAt = headBytes + view.getUint32(12, true) * recordRowBytes;
-  for (let row = headBytes, offset = table.length; row < table.length; ) {
+  let offset = table.length;
+  for (let row = headBytes; row < namesAt; row += recordRowBytes) {
     const length = view.getUint32(row, true);
-    const next = row + (row < namesAt ? recordRowBytes : nameRowBytes + view.getUint32(row + 4, true));
-    visit(
-      row < namesAt ? view.getFloat64(row + 4, true) : table.toString('utf8', row + nameRowBytes, next),
-      offset,
-      length,
-    );
+    visit(view.getFloat64(row + 4, true), offset, length);
+    offset += length;
+  }
+  for (let row = namesAt; row < table.length; ) {
+    const length = view.getUint32(row, true);
+    const next = row + nameRowBytes + view.getUint32(row + 4, true);
+    visit(table.toString('utf8', row + nameRowBytes, next), offset, length);
     offset += length;
     row = next;
   }

@@ -2,6 +2,8 @@
 export type Location = { readonly segmentId: number; readonly offset: number; readonly length: number };
 
 const chunkPositions = 4096;
+/** V8 takes positions from a table for fractions, whose remainders are slow. */
+const slotMask = chunkPositions - 1;
 /** A row has the position within its chunk, and the three numbers of its location. The length of a removed one is 0. */
 const rowWords = 4;
 
@@ -32,7 +34,7 @@ export class RecordLocations {
     const number = Math.floor(position / chunkPositions);
     const chunk = this.#chunks[this.#indexOf(number)];
     if (chunk?.number !== number) return null;
-    const slot = position % chunkPositions;
+    const slot = position & slotMask;
     const row = rowOf(chunk, slot);
     return row < chunk.count && chunk.rows[row * rowWords] === slot ? locationAt(chunk, row) : null;
   }
@@ -55,15 +57,18 @@ export class RecordLocations {
 
   /** The length 0 removes the record. Returns its earlier location. */
   set(position: number, segmentId: number, offset: number, length: number): Location | null {
-    const earlier = this.get(position);
-    if (earlier === null && length === 0) return null;
+    if (length === 0 && this.get(position) === null) return null;
     const number = Math.floor(position / chunkPositions);
     const index = this.#indexOf(number);
-    const chunk = this.#chunkToChange(index, number);
-    const slot = position % chunkPositions;
+    const found = this.#chunks[index];
+    const chunk =
+      found?.number === number && found.owner === this.#owner ? found : this.#ownChunk(index, number);
+    const slot = position & slotMask;
     const row = rowOf(chunk, slot);
     const at = row * rowWords;
-    if (row === chunk.count || chunk.rows[at] !== slot) insertRow(chunk, row);
+    const hasRow = row < chunk.count && chunk.rows[at] === slot;
+    const earlier = hasRow ? locationAt(chunk, row) : null;
+    if (!hasRow) insertRow(chunk, row);
     const { rows } = chunk;
     rows[at] = slot;
     rows[at + 1] = segmentId;
@@ -75,12 +80,15 @@ export class RecordLocations {
     return earlier;
   }
 
-  #chunkToChange(index: number, number: number): Chunk {
+  /** Makes a chunk that is missing, or copies one that is shared. */
+  #ownChunk(index: number, number: number): Chunk {
     const found = this.#chunks[index];
     const owner = this.#owner;
-    if (found?.number !== number)
-      this.#chunks.splice(index, 0, { number, owner, rows: new Uint32Array(rowWords), count: 0, live: 0 });
-    else if (found.owner !== owner) this.#chunks[index] = { ...found, owner, rows: found.rows.slice() };
+    if (found?.number !== number) {
+      // With the size of its predecessor, a chunk without gaps never grows, and so leaves no garbage.
+      const rows = new Uint32Array(rowWords * (this.#chunks[index - 1]?.count ?? 1));
+      this.#chunks.splice(index, 0, { number, owner, rows, count: 0, live: 0 });
+    } else this.#chunks[index] = { ...found, owner, rows: found.rows.slice() };
     return this.#chunks[index] as Chunk;
   }
 
@@ -89,7 +97,7 @@ export class RecordLocations {
     const chunks = this.#chunks;
     let low = 0;
     let high = chunks.length;
-    if (chunks.at(-1)?.number === number) return high - 1;
+    if (high > 0 && (chunks[high - 1] as Chunk).number === number) return high - 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if ((chunks[middle] as Chunk).number < number) low = middle + 1;
@@ -122,7 +130,7 @@ function locationAt({ rows }: Chunk, row: number): Location | null {
 function insertRow(chunk: Chunk, row: number): void {
   const { rows, count } = chunk;
   if (count * rowWords === rows.length) {
-    chunk.rows = new Uint32Array(2 * rows.length);
+    chunk.rows = new Uint32Array(rowWords * Math.min(2 * count, chunkPositions));
     chunk.rows.set(rows);
   }
   if (row < count) chunk.rows.copyWithin((row + 1) * rowWords, row * rowWords, count * rowWords);
