@@ -16,6 +16,7 @@ type Replacement = (path: string, contained: Set<string>) => Promise<string> | s
 const replacements: Readonly<Record<string, Replacement>> = {
   'packages/kv/src/engine/start-thread.ts': (path, contained) =>
     threads(path, contained, {
+      'engine/segments/segment-read-worker': 'packages/kv/src/engine/segments/segment-read-worker.ts',
       'engine/sqlite-checkpoint-worker': 'packages/kv/src/engine/sqlite-checkpoint-worker.ts',
       'engine/sqlite-read-worker': 'packages/kv/src/engine/sqlite-read-worker.ts',
       'snapshot/record-worker': 'packages/kv/src/snapshot/record-worker.ts',

@@ -17,7 +17,8 @@ import type { IndexFile } from './index-file.ts';
 import type { RecordThread } from './record-thread.ts';
 import { defaultLongLogPages, mayCheckpointInThread, SqliteCheckpointer } from './sqlite-checkpointer.ts';
 import { sqliteError } from './sqlite-error.ts';
-import { SqliteReadThread } from './sqlite-read-thread.ts';
+import { readAheadMinDataBytes, readAheadMinRecords, ReadThread } from './read-thread.ts';
+import type { ReadRequest } from './sqlite-read-worker.ts';
 import { asArrays, SqliteRecordReader } from './sqlite-record-reader.ts';
 import { SqliteView } from './sqlite-view.ts';
 
@@ -57,9 +58,6 @@ const neighboursMax = 16;
 const neighboursPerPage = 8;
 /** One statement for so many records takes a third less time than one for each. */
 const recordsPerStatement = 32;
-/** Fewer records are not worth the way to another thread, and a smaller file is not worth the thread's memory. */
-const readAheadMinRecords = 32;
-const readAheadMinFileBytes = 16 * 1024 * 1024;
 /** The number of pages that one call of `shrink` returns to the file system, in 1 to 2 ms. */
 const shrinkPages = 32;
 /** Free space up to this part of the file is kept for new records. */
@@ -91,7 +89,7 @@ export class SqliteEngine implements Engine {
   /** Null if commits make the WAL checkpoints from the start. */
   #checkpointer: SqliteCheckpointer | null = null;
   #warn = (warning: Error): void => process.emitWarning(warning);
-  readonly #readThread: SqliteReadThread;
+  readonly #readThread: ReadThread<ReadRequest>;
   /** Those that read the file for a snapshot. */
   readonly #threads = new Set<RecordThread>();
   /**
@@ -115,7 +113,7 @@ export class SqliteEngine implements Engine {
   private constructor(file: string, connection: Connection, options: SqliteEngineOptions) {
     this.#file = file;
     this.#options = options;
-    this.#readThread = new SqliteReadThread(file, (warning) => this.#warn(warning));
+    this.#readThread = new ReadThread('engine/sqlite-read-worker', file, (warning) => this.#warn(warning));
     this.indexFile = new DiskIndexFile(path.dirname(file));
     [this.#database, this.#statements, this.#canShrink] = connection;
     this.#defragmenter = new Defragmenter<SqliteEngine>(this, {
@@ -234,8 +232,8 @@ export class SqliteEngine implements Engine {
   readAhead(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null {
     // Commits that make the checkpoints would repeat them for as long as a reader keeps the log from starting again.
     if (this.#checkpointer === null) return null;
-    if (positions.length < readAheadMinRecords || this.size().inUseBytes < readAheadMinFileBytes) return null;
-    return this.#readThread.read(positions, maxBytes);
+    if (positions.length < readAheadMinRecords || this.size().inUseBytes < readAheadMinDataBytes) return null;
+    return this.#readThread.read({ positions, maxBytes });
   }
 
   openView(): EngineView {

@@ -3,11 +3,9 @@
 import assert from 'node:assert/strict';
 import { DatabaseSync } from 'node:sqlite';
 import { parentPort, workerData } from 'node:worker_threads';
+import type { JoinedRecords } from './read-thread.ts';
 
-export type ReadRequest = { readonly positions: readonly number[]; readonly maxBytes: number } | 'close';
-
-/** Records in one buffer. `numbers` has the position of each, and the lengths of its header and its value. */
-export type JoinedRecords = { readonly numbers: string; readonly bytes: Uint8Array<ArrayBuffer> };
+export type ReadRequest = { readonly positions: readonly number[]; readonly maxBytes: number };
 
 /** Each statement is a transaction, which keeps SQLite's log from starting again while it lasts. */
 const recordsPerStatement = 128;
@@ -25,7 +23,7 @@ const join = database.prepare(`
   WHERE length(header) + length(record.value) BETWEEN 1 AND ${recordMaxBytes}`);
 const touch = database.prepare('SELECT count(*) FROM json_each(?) CROSS JOIN record ON position = atom');
 
-port.on('message', (request: ReadRequest) => {
+port.on('message', (request: ReadRequest | 'close') => {
   if (request === 'close') {
     database.close();
     port.close();

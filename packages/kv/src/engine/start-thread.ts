@@ -2,7 +2,11 @@ import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 
 /** The scripts of threads in this package. */
-type Script = 'engine/sqlite-checkpoint-worker' | 'engine/sqlite-read-worker' | 'snapshot/record-worker';
+export type Script =
+  | 'engine/segments/segment-read-worker'
+  | 'engine/sqlite-checkpoint-worker'
+  | 'engine/sqlite-read-worker'
+  | 'snapshot/record-worker';
 
 /** Node.js would reserve 512 MiB for the code of each thread, which `ulimit` counts. These scripts have little code. */
 const resourceLimits = { codeRangeSizeMb: 16 };

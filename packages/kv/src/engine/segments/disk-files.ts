@@ -47,20 +47,20 @@ export class DiskFiles implements EngineFiles {
 }
 
 class DiskFile implements EngineFile {
-  readonly #descriptor: number;
+  readonly descriptor: number;
 
   constructor(descriptor: number) {
-    this.#descriptor = descriptor;
+    this.descriptor = descriptor;
   }
 
   size(): number {
-    return fstatSync(this.#descriptor).size;
+    return fstatSync(this.descriptor).size;
   }
 
   read(target: Uint8Array, offset: number): number {
     let done = 0;
     while (done < target.length) {
-      const count = readSync(this.#descriptor, target, done, target.length - done, offset + done);
+      const count = readSync(this.descriptor, target, done, target.length - done, offset + done);
       if (count === 0) break;
       done += count;
     }
@@ -69,14 +69,14 @@ class DiskFile implements EngineFile {
 
   write(source: Uint8Array, offset: number): void {
     for (let done = 0; done < source.length; )
-      done += writeSync(this.#descriptor, source, done, source.length - done, offset + done);
+      done += writeSync(this.descriptor, source, done, source.length - done, offset + done);
   }
 
   async sync(): Promise<void> {
-    await promisify(fdatasync)(this.#descriptor);
+    await promisify(fdatasync)(this.descriptor);
   }
 
   close(): void {
-    closeSync(this.#descriptor);
+    closeSync(this.descriptor);
   }
 }

@@ -16,6 +16,8 @@ export interface EngineFiles {
 }
 
 export interface EngineFile {
+  /** By which another thread can read the file. A simulated one has none. */
+  readonly descriptor?: number;
   size(): number;
   /** Fills `target`. Returns the number of bytes, which is less only at the end. */
   read(target: Uint8Array, offset: number): number;

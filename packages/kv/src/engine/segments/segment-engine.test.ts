@@ -102,3 +102,63 @@ test('cleaning waits for a view, and a defragmentation leaves the last of the di
     await engine.close();
     assert(bytesIn(directory) < 0.7 * before);
   }));
+
+/** Makes the data large enough to be read ahead. */
+const long = { position: 2 ** 41, header: Uint8Array.of(1), value: new Uint8Array(2 ** 24) };
+
+test('much data is read ahead, without missing, long or damaged records', () =>
+  withDirectory(async (directory) => {
+    const engine = SegmentEngine.open({ directory });
+    const wanted = positions(1, 100).reverse();
+    engine.commit(batchOf(1, 100));
+    assert.equal(engine.readAhead(wanted, Infinity), null);
+    const lastByte = engine.size().totalBytes - 1;
+    engine.commit(batchOf(1, 0, { records: [long] }));
+    assert.equal(engine.readAhead(wanted, 0), null, 'a removal needs no read');
+    assert.deepEqual(await engine.readAhead([777, long.position, ...wanted], Infinity), wanted.map(recordAt));
+    const some = await engine.readAhead(wanted, 1000);
+    assert(some.length > 0 && some[0].value.buffer.byteLength <= 1000);
+    assert.deepEqual(
+      some,
+      some.map(({ position }) => recordAt(position)),
+    );
+
+    const file = join(directory, '0000000001.segment');
+    const bytes = readFileSync(file);
+    bytes[lastByte] ^= 1;
+    writeFileSync(file, bytes);
+    assert.deepEqual(await engine.readAhead(wanted, Infinity), wanted.slice(1).map(recordAt));
+    assertEngineError(() => engine.read(100), 'damaged');
+    await engine.close();
+    assert.equal(engine.readAhead(wanted, Infinity), null);
+  }));
+
+for (const end of ['defragment', 'close']) {
+  test(`${end} closes no file before the thread has read it`, () =>
+    withDirectory(async (directory) => {
+      const engine = SegmentEngine.open({ directory });
+      engine.commit(batchOf(1, 100));
+      engine.commit(batchOf(1, 0, { records: [long] }));
+      await engine.sync();
+      let records = null;
+      void engine.readAhead(positions(1, 100), Infinity).then((answer) => (records = answer));
+      engine.commit(batchOf(1, 0, { removedPositions: [long.position] }));
+      await engine[end](setImmediate);
+      assert.deepEqual(records, positions(1, 100).map(recordAt));
+      await engine.close();
+      assert.equal(bytesIn(directory) < long.value.length, end === 'defragment');
+    }));
+}
+
+test('cleaning does not wait for the thread', () =>
+  withDirectory(async (directory) => {
+    const engine = SegmentEngine.openOn(new DiskFiles(directory), null, 16_384);
+    for (let first = 1; first < 2000; first += 100) engine.commit(batchOf(first, 100));
+    engine.commit(batchOf(1, 0, { records: [long] }));
+    const reading = engine.readAhead(positions(1, 100), Infinity);
+    engine.commit(batchOf(1, 0, { removedPositions: [long.position] }));
+    while (engine.shrink());
+    assert.deepEqual(await reading, positions(1, 100).map(recordAt));
+    await engine.close();
+    assert(bytesIn(directory) < 2 * engine.size().inUseBytes);
+  }));

@@ -3,12 +3,15 @@ import type { Engine, EngineBatch, EngineView, Fact, PositionedRecord, StoredRec
 import { ensureDirectory } from '../engine-directory.ts';
 import { diskFull, EngineError } from '../engine-error.ts';
 import type { IndexFile } from '../index-file.ts';
+import { readAheadMinDataBytes, readAheadMinRecords, ReadThread } from '../read-thread.ts';
 import { DiskFiles } from './disk-files.ts';
 import type { EngineFiles } from './engine-files.ts';
 import { ItemIndex } from './item-index.ts';
 import { readMetadata, readRecords, segmentOf } from './read-items.ts';
+import type { Segment } from './segment.ts';
 import { SegmentCleaner } from './segment-cleaner.ts';
 import { SegmentLog } from './segment-log.ts';
+import type { SegmentReadRequest } from './segment-read-worker.ts';
 
 const defaultSegmentMinBytes = 4 * 1024 * 1024;
 /** Segments grow with the data, so that few files are open. Offsets have 32 bits. */
@@ -32,6 +35,8 @@ export class SegmentEngine implements Engine {
   readonly #log: SegmentLog;
   readonly #cleaner: SegmentCleaner;
   readonly #segmentMinBytes: number;
+  readonly #readThread: ReadThread<SegmentReadRequest>;
+  #warn = (warning: Error): void => process.emitWarning(warning);
   /** The size of the last commit, if no cleaning has followed it. */
   #newBytes = 0;
   #closing: Promise<void> | null = null;
@@ -71,6 +76,13 @@ export class SegmentEngine implements Engine {
     this.#log = new SegmentLog(files, this.#index);
     this.#cleaner = new SegmentCleaner(this.#log, this.#index);
     this.#segmentMinBytes = segmentMinBytes;
+    this.#readThread = new ReadThread('engine/segments/segment-read-worker', files.directory, (warning) =>
+      this.#warn(warning),
+    );
+  }
+
+  onWarning(listener: (warning: Error) => void): void {
+    this.#warn = listener;
   }
 
   commit(batch: EngineBatch): void {
@@ -93,17 +105,30 @@ export class SegmentEngine implements Engine {
     return [...readRecords(this.#log.segments, this.#index.records.from(position).take(maxRecords))];
   }
 
+  readAhead(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null {
+    // A caller that wants no bytes will remove the records, for which this engine reads nothing.
+    if (maxBytes === 0 || this.#closing !== null) return null;
+    if (positions.length < readAheadMinRecords || this.#index.liveBytes < readAheadMinDataBytes) return null;
+    const items: number[] = [];
+    for (const position of positions) {
+      const location = this.#index.records.get(position);
+      if (location === null) continue;
+      const { descriptor } = segmentOf(this.#log.segments, location).file;
+      if (descriptor === undefined) return null;
+      items.push(position, descriptor, location.offset, location.length);
+    }
+    const reading = this.#readThread.read({ items, maxBytes });
+    if (reading === null) return null;
+    const segments = this.#holdSegments('reads');
+    return reading.finally(() => this.#release(segments, 'reads'));
+  }
+
   openView(): EngineView {
-    const segments = new Map(this.#log.segments);
+    const segments = this.#holdSegments('views');
     const metadata = new Map(this.#index.metadata);
     const locations = this.#index.records.copy();
-    for (const segment of segments.values()) segment.views += 1;
     const records = (first = 1): Iterable<PositionedRecord> => readRecords(segments, locations.from(first));
-    const close = (): void => {
-      for (const segment of segments.values()) segment.views -= 1;
-      segments.clear();
-      if (this.#log.retiredBytes > 0 && this.#closing === null) this.#log.syncSoon();
-    };
+    const close = (): void => this.#release(segments, 'views');
     return { facts: () => readMetadata(segments, metadata), headers: records, records, close };
   }
 
@@ -135,16 +160,38 @@ export class SegmentEngine implements Engine {
       this.#clean();
       await rest();
     }
-    while (older.some(({ views }) => views > 0)) await rest();
+    while (older.some(({ isHeld }) => isHeld)) await rest();
     await this.sync();
   }
 
   async close(): Promise<void> {
-    this.#closing ??= this.#log.sync().finally(() => {
+    await (this.#closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    try {
+      await this.#log.sync();
+    } finally {
+      await this.#readThread.end();
       this.#log.closeFiles();
       this.indexFile?.close();
-    });
-    await this.#closing;
+    }
+  }
+
+  /** Keeps the files of the present segments open until `#release`, also if they are cleaned meanwhile. */
+  #holdSegments(holders: 'views' | 'reads'): Map<number, Segment> {
+    for (const segment of this.#log.segments.values()) segment[holders] += 1;
+    return new Map(this.#log.segments);
+  }
+
+  #release(segments: Map<number, Segment>, holders: 'views' | 'reads'): void {
+    for (const segment of segments.values()) segment[holders] -= 1;
+    if (
+      this.#closing === null &&
+      segments.values().some(({ id, isHeld }) => !isHeld && !this.#log.segments.has(id))
+    )
+      this.#log.syncSoon();
+    segments.clear();
   }
 
   get #oldestId(): number {

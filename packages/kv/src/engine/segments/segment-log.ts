@@ -25,7 +25,7 @@ export class SegmentLog {
   readonly #listener: CommitListener;
   /** Null if the next commit begins a segment. */
   #tail: Segment | null = null;
-  /** Files that wait for a manifest without them, or for their views. */
+  /** Files that wait for a manifest without them, or for their views and reads. */
   #retired: Segment[] = [];
   #lastId = 0;
   #link = 0;
@@ -186,7 +186,7 @@ export class SegmentLog {
   async #flush(): Promise<void> {
     this.#isSyncWaiting = false;
     if (this.#failure !== null) return;
-    const removable = this.#retired.filter(({ views }) => views === 0);
+    const removable = this.#retired.filter(({ isHeld }) => !isHeld);
     if (this.#isChanged) {
       this.#isChanged = false;
       const link = this.#link;

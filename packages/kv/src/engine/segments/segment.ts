@@ -11,7 +11,8 @@ import {
 } from './commit-format.ts';
 import type { EngineFile, EngineFiles } from './engine-files.ts';
 
-const readAheadBytes = 32 * 1024;
+/** A start reads so much at a time, which has the table of a large commit, or many small commits. */
+const scanBytes = 8 * 1024;
 
 export function segmentName(id: number): string {
   return `${String(id).padStart(10, '0')}.segment`;
@@ -32,8 +33,9 @@ export class Segment {
   /** The end of its last commit, and how much of that is durable. */
   length = 0;
   durableLength = 0;
-  /** The number of open views that may read it. */
+  /** The open views and the reads of the thread that need it. A view may last long, but a read does not. */
   views = 0;
+  reads = 0;
 
   constructor(files: EngineFiles, id: number, mode: 'read' | 'write' | 'create') {
     this.id = id;
@@ -41,15 +43,23 @@ export class Segment {
     this.file = files.open(segmentName(id), mode);
   }
 
+  get isHeld(): boolean {
+    return this.views + this.reads > 0;
+  }
+
   /** Unchecked bytes, with zeros beyond the end of the file. Throws an EngineError. */
   bytesAt(offset: number, length: number): Uint8Array {
     const bytes = new Uint8Array(length);
+    this.#read(bytes, offset);
+    return bytes;
+  }
+
+  #read(target: Uint8Array, offset: number): number {
     try {
-      this.file.read(bytes, offset);
+      return this.file.read(target, offset);
     } catch (error) {
       throw fileSystemError(error, this.#path);
     }
-    return bytes;
   }
 
   /** Null unless a commit with a sound table begins at `offset`, and ends by `end`. */
@@ -62,12 +72,13 @@ export class Segment {
     return commit !== null && offset + commit.length <= end ? commit : null;
   }
 
-  /** The commits from the start, up to `end` or the first that is not sound. Small ones are read together. */
+  /** The commits from the start, up to `end` or the first that is not sound. Each is valid until the next one. */
   *commitsUpTo(end: number): Generator<Commit> {
-    let ahead: Uint8Array = new Uint8Array(0);
+    const buffer = new Uint8Array(Math.min(scanBytes, end));
+    let ahead = buffer.subarray(0, 0);
     for (let offset = 0; offset < end; ) {
       if (ahead.length < Math.max(headBytes, tableLengthIn(ahead)))
-        ahead = this.bytesAt(offset, Math.min(readAheadBytes, end - offset));
+        ahead = buffer.subarray(0, this.#read(buffer, offset));
       const commit = decodeCommit(ahead.subarray(0, tableLengthIn(ahead))) ?? this.commitAt(offset, end);
       if (commit === null || offset + commit.length > end) return;
       yield commit;

@@ -1,16 +1,23 @@
 import type { Worker } from 'node:worker_threads';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import type { PositionedRecord } from './engine.ts';
-import type { JoinedRecords, ReadRequest } from './sqlite-read-worker.ts';
-import { startThread } from './start-thread.ts';
+import { type Script, startThread } from './start-thread.ts';
+
+/** Records in one buffer. `numbers` has the position of each, and the lengths of its header and its value. */
+export type JoinedRecords = { readonly numbers: string; readonly bytes: Uint8Array<ArrayBuffer> };
+
+/** Fewer records are not worth the way to another thread, and less data is not worth the thread's memory. */
+export const readAheadMinRecords = 32;
+export const readAheadMinDataBytes = 16 * 1024 * 1024;
 
 /** Beyond so many waiting requests, callers read by themselves. */
 const requestsMax = 32;
 /** After so many threads in a row have failed without an answer, no other is started. */
 const failuresMax = 3;
 
-/** Does `Engine.readAhead` in a thread, which starts when it is first needed. */
-export class SqliteReadThread {
+/** Does `Engine.readAhead` in a thread, which starts when it is first needed. Its script answers with a list of `JoinedRecords`. */
+export class ReadThread<Request> {
+  readonly #script: Script;
   readonly #file: string;
   readonly #warn: (warning: Error) => void;
   readonly #waiting: ((records: readonly PositionedRecord[]) => void)[] = [];
@@ -18,7 +25,8 @@ export class SqliteReadThread {
   #ending: Promise<void> | null = null;
   #failures = 0;
 
-  constructor(file: string, warn: (warning: Error) => void) {
+  constructor(script: Script, file: string, warn: (warning: Error) => void) {
+    this.#script = script;
     this.#file = file;
     this.#warn = warn;
   }
@@ -28,7 +36,7 @@ export class SqliteReadThread {
     return this.#worker !== null;
   }
 
-  read(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null {
+  read(request: Request): Promise<readonly PositionedRecord[]> | null {
     if (this.#ending !== null || this.#failures >= failuresMax || this.#waiting.length >= requestsMax)
       return null;
     try {
@@ -38,7 +46,7 @@ export class SqliteReadThread {
       return null;
     }
     this.#worker.ref();
-    this.#worker.postMessage({ positions, maxBytes } satisfies ReadRequest);
+    this.#worker.postMessage(request);
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
@@ -49,13 +57,13 @@ export class SqliteReadThread {
     this.#ending ??= new Promise((resolve) => {
       worker.once('exit', () => resolve());
       worker.ref();
-      worker.postMessage('close' satisfies ReadRequest);
+      worker.postMessage('close');
     });
     await this.#ending;
   }
 
   #start(): Worker {
-    const worker = startThread('engine/sqlite-read-worker', this.#file);
+    const worker = startThread(this.#script, this.#file);
     worker.on('message', (answer: readonly JoinedRecords[]) => {
       this.#failures = 0;
       this.#waiting.shift()?.(split(answer));

@@ -7,7 +7,7 @@ import { batchOf } from '../testing/engine-batches.ts';
 import { withDirectory } from '../testing/engine-contract.ts';
 import { mayCheckpointInThread } from './sqlite-checkpointer.ts';
 import { SqliteEngine } from './sqlite-engine.ts';
-import { SqliteReadThread } from './sqlite-read-thread.ts';
+import { ReadThread } from './read-thread.ts';
 
 /** They have all bytes, zeros among them, and the first has no value. */
 const records = Array.from({ length: 300 }, (_, length) => ({
@@ -43,9 +43,15 @@ test('the thread takes a limited number of requests, and starts again after its 
   withDirectory(async (directory) => {
     const engine = SqliteEngine.open({ directory });
     engine.commit(batchOf(1, 0, { records }));
-    const thread = new SqliteReadThread(path.join(directory, 'store.sqlite'), assert.ifError);
+    const thread = new ReadThread(
+      'engine/sqlite-read-worker',
+      path.join(directory, 'store.sqlite'),
+      assert.ifError,
+    );
     for (let time = 0; time < 2; time += 1) {
-      const answers = await Promise.all(positions.map(async (position) => thread.read([position], Infinity)));
+      const answers = await Promise.all(
+        positions.map(async (position) => thread.read({ positions: [position], maxBytes: Infinity })),
+      );
       assert.equal(answers.filter((answer) => answer !== null).length, 32);
       assert.deepEqual(answers.slice(0, 32).flat(), records.slice(0, 32));
       await thread.end();
@@ -57,9 +63,12 @@ test('the thread takes a limited number of requests, and starts again after its 
 test('a thread that fails leaves nobody waiting, is reported, and is given up the third time', () =>
   withDirectory(async (directory) => {
     const warnings = [];
-    const thread = new SqliteReadThread(path.join(directory, 'missing'), (warning) => warnings.push(warning));
-    for (let time = 0; time < 3; time += 1) assert.deepEqual(await thread.read([1], Infinity), []);
-    assert.equal(thread.read([1], Infinity), null);
+    const thread = new ReadThread('engine/sqlite-read-worker', path.join(directory, 'missing'), (warning) =>
+      warnings.push(warning),
+    );
+    for (let time = 0; time < 3; time += 1)
+      assert.deepEqual(await thread.read({ positions: [1], maxBytes: Infinity }), []);
+    assert.equal(thread.read({ positions: [1], maxBytes: Infinity }), null);
     assert.deepEqual(
       warnings.map(({ isLasting }) => isLasting),
       [false, false, true],
