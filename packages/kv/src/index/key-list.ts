@@ -1,4 +1,4 @@
-import type { Key } from '../key-range.ts';
+import { type Key, toKey } from '../key-range.ts';
 import { PackedLists, partBits, partRows, trimParts } from './packed-lists.ts';
 
 const slotMask = partRows - 1;
@@ -11,7 +11,7 @@ export class KeyList {
   get(row: number): Key {
     const part = this.#partOf(row);
     const slot = row & slotMask;
-    return part.itemsOf(slot).toString('latin1', part.startOf(slot), part.endOf(slot));
+    return toKey(part.itemsOf(slot), part.startOf(slot), part.endOf(slot));
   }
 
   /**

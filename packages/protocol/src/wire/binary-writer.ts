@@ -118,7 +118,7 @@ export class BinaryWriter {
       lengthBytesAt[this.#depth] = needed;
     }
     this.#position = start;
-    this.#varint32(length);
+    this.uint32(length);
     this.#position += length;
     return this;
   }
@@ -150,8 +150,16 @@ export class BinaryWriter {
     if (value >>> 0 !== value) {
       throw new WireError(`not an unsigned 32-bit integer: ${value}`);
     }
-    this.#reserve(5);
-    this.#varint32(value);
+    if (this.#position + lengthMaxBytes > this.#buffer.length) this.#grow(lengthMaxBytes);
+    const buffer = this.#buffer;
+    let at = this.#position;
+    let rest = value;
+    while (rest > 0x7f) {
+      buffer[at++] = (rest & 0x7f) | 0x80;
+      rest >>>= 7;
+    }
+    buffer[at] = rest;
+    this.#position = at + 1;
     return this;
   }
 
@@ -159,12 +167,8 @@ export class BinaryWriter {
     if ((value | 0) !== value) {
       throw new WireError(`not a 32-bit integer: ${value}`);
     }
-    this.#reserve(10);
-    if (value >= 0) {
-      this.#varint32(value);
-    } else {
-      this.#varint64(value >>> 0, 0xffff_ffff);
-    }
+    if (value >= 0) return this.uint32(value);
+    this.#varint64(value >>> 0, 0xffff_ffff);
     return this;
   }
 
@@ -175,9 +179,8 @@ export class BinaryWriter {
   }
 
   bytes(value: Uint8Array): this {
-    this.#reserve(value.length + 5);
-    this.#varint32(value.length);
-    return this.encoded(value);
+    this.#reserve(value.length + lengthMaxBytes);
+    return this.uint32(value.length).encoded(value);
   }
 
   /** Appends fields that were encoded before. */
@@ -205,12 +208,8 @@ export class BinaryWriter {
   }
 
   uint64(value: number | bigint): this {
-    this.#reserve(10);
     if (typeof value === 'number') {
-      if (value >>> 0 === value) {
-        this.#varint32(value);
-        return this;
-      }
+      if (value >>> 0 === value) return this.uint32(value);
       if (!Number.isSafeInteger(value) || value < 0) {
         throw new WireError(`not a safe unsigned integer: ${value}`);
       }
@@ -223,12 +222,8 @@ export class BinaryWriter {
   }
 
   int64(value: number | bigint): this {
-    this.#reserve(10);
     if (typeof value === 'number') {
-      if (value >>> 0 === value) {
-        this.#varint32(value);
-        return this;
-      }
+      if (value >>> 0 === value) return this.uint32(value);
       if (!Number.isSafeInteger(value)) {
         throw new WireError(`not a safe integer: ${value}`);
       }
@@ -264,24 +259,9 @@ export class BinaryWriter {
     this.#varint64(wideHalves[halfOfWide.low] as number, wideHalves[halfOfWide.high] as number);
   }
 
-  #varint32(value: number): void {
-    const buffer = this.#buffer;
-    let at = this.#position;
-    let rest = value;
-    while (rest > 0x7f) {
-      buffer[at++] = (rest & 0x7f) | 0x80;
-      rest >>>= 7;
-    }
-    buffer[at] = rest;
-    this.#position = at + 1;
-  }
-
   /** Both halves are unsigned. */
   #varint64(low: number, high: number): void {
-    if (high === 0) {
-      this.#varint32(low);
-      return;
-    }
+    this.#reserve(10);
     const buffer = this.#buffer;
     let lowRest = low;
     let highRest = high;
@@ -290,7 +270,7 @@ export class BinaryWriter {
       lowRest = ((lowRest >>> 7) | (highRest << 25)) >>> 0;
       highRest >>>= 7;
     }
-    this.#varint32(lowRest);
+    this.uint32(lowRest);
   }
 
   #reserve(bytes: number): void {

@@ -80,6 +80,8 @@ export class Driver {
   timestamper: Timestamper = { isReady: true, stamp: (proposals) => proposals };
   /** The commit index in the last entries from a leader, which may be beyond this member's log. */
   leaderCommit = 0;
+  /** Whether `stopping` is aborted. Only the driver sets it. */
+  isStopped = false;
 
   readonly #features = new FeatureSet();
   readonly #requests: ClientRequests;
@@ -151,10 +153,6 @@ export class Driver {
   /** Aborted when the member stops. Then nothing may access the store any more. */
   get stopping(): AbortSignal {
     return this.#stopping.signal;
-  }
-
-  get isStopped(): boolean {
-    return this.#stopping.signal.aborted;
   }
 
   /** Adds a feature. Its hooks are called after those of earlier features. */
@@ -580,6 +578,7 @@ export class Driver {
   }
 
   #stop(): void {
+    this.isStopped = true;
     this.#stopping.abort();
     this.#notices.release();
     this.ticker.stop();
