@@ -165,9 +165,14 @@ export class SimulatedMember {
     return members.filter((id) => id !== this.identity.id);
   }
 
-  /** The state machine, or null before the process has opened it. */
+  /** The state machine, or null before the process has opened it and after it has failed. */
   get store(): Store | null {
-    return this.#process?.store ?? null;
+    return this.hasFailedStore ? null : (this.#process?.store ?? null);
+  }
+
+  /** Whether a read has met a fault of the engine. The store then throws it at every use, and the process ends at its next tick. */
+  get hasFailedStore(): boolean {
+    return (this.#process?.store?.fault ?? null) !== null;
   }
 
   /** The clock of the process, for deadlines. */

@@ -324,6 +324,8 @@ class Run {
     if (this.#recovery?.isDone !== true || this.#cluster.returning.size > 0) return false;
     // A follower may still install a snapshot after the faults. Its state machine cannot be read during that.
     if (this.#cluster.usable.some(({ store }) => store?.isInstalling === true)) return false;
+    // Such a member is about to end, and `judgeProcessEnd` must say whether it may.
+    if (this.#cluster.usable.some(({ hasFailedStore }) => hasFailedStore)) return false;
     const isUpgraded = this.#upgrades.finish((violation) => this.#report(violation));
     // A call that was in flight when the faults ended may be acknowledged after the recovery.
     const revisions = new Set(this.#cluster.usable.flatMap(({ store }) => store?.revision ?? []));
