@@ -46,8 +46,6 @@ export class FaultInjector {
   readonly #coups = new Set<Extract<Fault, { kind: 'coup' }>>();
   readonly #wavers = new Set<Waver>();
   #stopped = false;
-  /** The members with a flipped bit in the files of their engine. Nothing may have read it yet. */
-  readonly flippedInState = new Set<SimulatedMember>();
 
   constructor(parts: {
     readonly kernel: Kernel;
@@ -425,7 +423,6 @@ export class FaultInjector {
         const where = member.disk.flipBit(inSnapshot, this.#canRepair(member));
         const isInState = where?.includes('/state/') === true;
         injected.stateDamage ||= isInState;
-        if (isInState && member.engines.isOnDisk) this.flippedInState.add(member);
         injected.damaged ||= where !== null && !inSnapshot && !isInState;
         return this.#trace.story(
           member.identity.name,

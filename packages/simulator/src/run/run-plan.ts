@@ -369,7 +369,10 @@ class Run {
    */
   #scrubNext(): boolean {
     const member = this.#cluster.usable.find(
-      (each) => this.#injector.flippedInState.has(each) && !this.#scrubbed.has(each.identity.host),
+      (each) =>
+        each.engines.isOnDisk &&
+        this.#injector.injectedInto(each).stateDamage &&
+        !this.#scrubbed.has(each.identity.host),
     );
     if (member === undefined) return false;
     try {
