@@ -33,6 +33,8 @@ export type WorkloadPlan = {
   readonly cancelChance: number;
   /** The probability that a client can open a session, in which it retries writes. */
   readonly sessionChance: number;
+  /** The only host that the clients know. Default: each knows all hosts, or any one. */
+  readonly host?: number;
   /** The relative frequency of each kind of call. */
   readonly weights: Readonly<Record<OperationKind, number>>;
 };

@@ -28,6 +28,7 @@ import { watchedTombstone } from './watched-tombstone.ts';
 import { watchBacklog } from './watch-backlog.ts';
 import { watchFutureStart } from './watch-future-start.ts';
 import { watchProgressOvertakes } from './watch-progress-overtakes.ts';
+import { writeProposedTwice } from './write-proposed-twice.ts';
 
 /** The first thirteen are bugs of other stores. The others come from this project. */
 export const scenarios: readonly Scenario[] = [
@@ -53,6 +54,7 @@ export const scenarios: readonly Scenario[] = [
   fullQuota,
   overwrittenConfiguration,
   watchBacklog,
+  writeProposedTwice,
   ...unhealthyLeaderScenarios,
   ...steadyLeaderScenarios,
   leaderPriority,

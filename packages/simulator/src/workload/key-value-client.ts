@@ -121,7 +121,8 @@ export class KeyValueClient {
     this.#hasEndedSession = false;
     this.#openCalls = 0;
     // A client with one endpoint stays with its member, even if that is a deposed leader.
-    const hosts = cluster.members.map(({ identity }) => identity.host);
+    const hosts =
+      workload.host === undefined ? cluster.members.map(({ identity }) => identity.host) : [workload.host];
     const intercept = new SessionProxy(this.#usesSessions, (body, { session, sequence }) => {
       this.#session = session;
       const write = this.#writes.get(commandKey(body));
