@@ -137,6 +137,7 @@ const sections: readonly Section[] = [
       'docs/internals/learn-raft.md',
       'CONTRIBUTING.md',
       'docs/internals/cluster-versions.md',
+      'docs/internals/outcomes.md',
       'docs/internals/nilext.md',
       'docs/internals/jobs.md',
       'packages/raft/DESIGN.md',

@@ -1,5 +1,5 @@
 import { simulateOnly } from './aimed-simulation.ts';
-import { chaos, type Mutation, tests } from './mutation.ts';
+import { chaos, type Mutation, simulate, tests } from './mutation.ts';
 
 const replica = 'packages/replica/src';
 const replicaTests = `${replica}/**/*.test.ts`;
@@ -92,16 +92,20 @@ export const replicaMutations: readonly Mutation[] = [
     detectors: [simulateOnly('keys', 200), tests(replicaTests), chaos('kill', 'isolate-leader', 'reset')],
   },
   {
-    name: 'ended-session-hides-a-write',
-    fault: 'a write that a snapshot holds is said to have had no effect, because its session has ended since',
+    name: 'refused-copy-hides-a-write',
+    fault:
+      'a write that was proposed twice is said to have had no effect, because one of its copies was refused',
     edits: [
       {
         file: `${replica}/driver/pending-writes.ts`,
-        find: 'write.mayBeApplied && answerForgotten',
-        replace: 'false && answerForgotten',
+        find: 'write.mayBeApplied && refusalsOfOneCopy',
+        replace: 'false && refusalsOfOneCopy',
       },
     ],
-    detectors: [tests(`${replica}/driver/pending-writes.test.ts`)],
+    detectors: [
+      simulate(20, '--scenario', 'write-proposed-twice'),
+      tests(`${replica}/driver/pending-writes.test.ts`),
+    ],
   },
   {
     name: 'proposed-again-too-soon',

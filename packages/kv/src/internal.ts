@@ -28,6 +28,7 @@ export { marksMax, TimeMarkList } from './time/time-mark-list.ts';
 export { historyStartIn } from './commands/history-start.ts';
 export { readSnapshotHead } from './snapshot/snapshot-head.ts';
 export { type SessionWrites, sessionWritesIn } from './sessions/predecessors.ts';
+export { refusalsOfOneCopy } from './sessions/session-table.ts';
 export { ChangeSpan } from './watch/change-span.ts';
 export type { EventsNotice, NoticeQueue, QueuedNotice } from './watch/notice-queue.ts';
 export { type EventsFormat, SharedEvents } from './watch/shared-events.ts';

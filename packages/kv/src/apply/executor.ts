@@ -30,7 +30,7 @@ import { emptiedLeasesVersion } from '../leases/emptied-leases.ts';
 import type { MemberAttributesTable } from '../cluster/member-attributes.ts';
 import type { Reader } from '../reads/reader.ts';
 import { responseHeader } from '../response-header.ts';
-import { keptAnswerMaxBytes, type SessionTable } from '../sessions/session-table.ts';
+import { keptAnswerMaxBytes, refusalsOfOneCopy, type SessionTable } from '../sessions/session-table.ts';
 import { readAtOnce, type SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import { executeTransaction } from './transaction.ts';
@@ -168,7 +168,7 @@ export class Executor {
     } catch (error) {
       const refused = refusal(error);
       // After another login the client may retry the write. Any other refusal is final, as the client was told.
-      const isFinal = !refused.ok && refused.error.code !== 'auth-revision-old';
+      const isFinal = !refused.ok && !refusalsOfOneCopy.has(refused.error.code);
       if (stamp !== null && isFinal) sessions.keep(stamp, refused, 0);
       return refused;
     }

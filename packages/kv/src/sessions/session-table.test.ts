@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import fc from 'fast-check';
 import {
   AlarmRequest_AlarmAction as AlarmAction,
   AlarmType,
@@ -11,10 +12,12 @@ import { MemoryEngine } from '../engine/memory-engine.ts';
 import { SqliteEngine } from '../engine/sqlite-engine.ts';
 import { readAtOnce } from '../sliced-read.ts';
 import { Store } from '../store.ts';
+import { StoreError } from '../store-error.ts';
 import { assertRefused } from '../testing/assert-refused.ts';
 import { withDirectory } from '../testing/engine-contract.ts';
 import { asSource, noPause } from '../testing/snapshot-source.ts';
 import { operation, putRequest, rangeRequest, StoreDriver } from '../testing/store-driver.ts';
+import { refusalsOfOneCopy } from './session-table.ts';
 
 const idleMs = 1_000;
 
@@ -249,4 +252,55 @@ test('a transaction in a session keeps what it has read', () => {
   const first = driver.apply(txn, stamp(1));
   assert.deepEqual(driver.apply(txn, stamp(1)), first);
   assert.equal(driver.get('a').version, 2);
+});
+
+test('no copy of a write takes effect if one of them gets a refusal that is not listed as that of one copy', () => {
+  const copy = fc.record({
+    sequence: fc.constantFrom(1, 2, 3, 4, 16_387),
+    firstIncomplete: fc.constantFrom(1, 1, 1, 2, 4),
+    nonce: fc.constantFrom(1, 1, 1, 2),
+  });
+  const seen = new Set();
+  const property = fc.property(
+    fc.array(fc.oneof({ weight: 20, arbitrary: copy }, fc.constant(null)), { minLength: 8 }),
+    (copies) => {
+      const driver = withSession();
+      const [executed, refusedForGood] = [new Set(), new Set()];
+      for (const each of copies) {
+        if (each === null) {
+          driver.apply({ $case: 'closeSession', closeSession: { id: 7n } });
+          continue;
+        }
+        const { sequence, firstIncomplete, nonce } = each;
+        const write = `${sequence} ${nonce}`;
+        // The third write follows the first, and the second needs the key that the others make.
+        const predecessors = sequence === 3 ? { sequences: [1] } : undefined;
+        const request = putRequest('a', write, { ignoreLease: sequence === 2 });
+        try {
+          driver.apply(
+            { $case: 'put', put: request },
+            { ...stamp(sequence, firstIncomplete, nonce), predecessors },
+          );
+          executed.add(write);
+        } catch (error) {
+          if (!(error instanceof StoreError)) throw error;
+          seen.add(error.code);
+          if (!refusalsOfOneCopy.has(error.code)) refusedForGood.add(write);
+        }
+      }
+      assert.deepEqual([...executed.intersection(refusedForGood)], []);
+    },
+  );
+  fc.assert(property, { seed: 1, numRuns: 150 });
+  assert.deepEqual(
+    seen,
+    new Set([
+      'key-not-found',
+      'out-of-order',
+      'request-finished',
+      'session-expired',
+      'session-shared',
+      'too-many-answers',
+    ]),
+  );
 });

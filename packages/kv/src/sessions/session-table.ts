@@ -4,7 +4,7 @@ import type { CommandOutcome } from '../commands/command.ts';
 import { invalidMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
 import { firstOf, type SlicedRead } from '../sliced-read.ts';
-import { StoreError } from '../store-error.ts';
+import { StoreError, type StoreErrorCode } from '../store-error.ts';
 import { AnswerList } from './answer-list.ts';
 import { type Answer, fromKeptAnswer, fullOutcome, shortOutcome, toKeptAnswer } from './kept-answer.ts';
 import { predecessorsOfPuts } from './predecessors.ts';
@@ -39,6 +39,18 @@ export type SessionSummary = {
   readonly answers: number;
   readonly answerBytes: number;
 };
+
+/**
+ * The refusals that say nothing about the other copies of a write, because its session does not keep them. After the first two,
+ * an earlier copy may have been executed. After the others, a later copy may be.
+ */
+export const refusalsOfOneCopy: ReadonlySet<StoreErrorCode> = new Set([
+  'session-expired',
+  'request-finished',
+  'out-of-order',
+  'too-many-answers',
+  'auth-revision-old',
+]);
 
 const sessionPrefix = 'session/';
 const clockName = 'session-clock';

@@ -137,12 +137,18 @@ test('after a snapshot, a write of a session is proposed again, and stays uncert
   assert.equal(await codeOf(late), 'unknown-outcome');
 });
 
-test('after a snapshot, a refusal is certain only if the session still knows its answers', async () => {
+test('after a snapshot, a refusal is certain only if it holds for every copy of the write', async () => {
   const session = { session: 1n, sequence: 1, firstIncomplete: 1, nonce: 1 };
   for (const [snapshotTerm, refusal, code] of [
     [3, 'session-expired', 'unknown-outcome'],
     [3, 'request-finished', 'unknown-outcome'],
+    [3, 'out-of-order', 'unknown-outcome'],
+    [3, 'too-many-answers', 'unknown-outcome'],
+    [3, 'auth-revision-old', 'unknown-outcome'],
     [3, 'lease-not-found', 'lease-not-found'],
+    [3, 'permission-denied', 'permission-denied'],
+    [3, 'session-shared', 'session-shared'],
+    [2, 'out-of-order', 'out-of-order'],
     [2, 'session-expired', 'session-expired'],
   ] as const) {
     const writes = pendingWrites();

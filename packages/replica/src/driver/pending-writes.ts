@@ -1,4 +1,5 @@
-import type { ApplyResult, CommandBody, CommandResponse, StoreErrorCode } from '@quorate/kv';
+import type { ApplyResult, CommandBody, CommandResponse } from '@quorate/kv';
+import { refusalsOfOneCopy } from '@quorate/kv/internal';
 import type { MonotonicMs, Proposal, RefusalReason, Term } from '@quorate/raft';
 import { ReplicaError, type ReplicaErrorCode } from '../replica-error.ts';
 import type { Call, CancelSignal } from '../call.ts';
@@ -23,7 +24,10 @@ type PendingWrite = {
   readonly precondition: Call['precondition'];
   readonly isInSession: boolean;
   readonly stages: CallStages | undefined;
-  /** Whether a snapshot that was installed may hold the write. Only a write of a session is proposed again then. */
+  /**
+   * Whether a copy of the write is unaccounted for: it may be in a snapshot that was installed, or still reach the log behind it. Only a
+   * write of a session is proposed again then.
+   */
   mayBeApplied: boolean;
   /** The size of the write and of its expected response. */
   readonly heldBytes: number;
@@ -41,9 +45,6 @@ type HeldWrite = { readonly sequence: number; readonly body: CommandBody; readon
 
 /** The part of `PendingWrites` for the feature that holds writes. */
 export type HeldWriteQueue = Pick<PendingWrites, 'hasHeld' | 'held' | 'releasedBytes' | 'release' | 'settle'>;
-
-/** The refusals of a write whose client session can no longer tell whether it was executed before. */
-const answerForgotten: ReadonlySet<StoreErrorCode> = new Set(['session-expired', 'request-finished']);
 
 const once = { once: true } as const;
 
@@ -261,7 +262,7 @@ export class PendingWrites {
     if (index !== undefined) write.stages?.awaitEntry(index);
     if (outcome.ok) {
       write.resolve(outcome.response);
-    } else if (write.mayBeApplied && answerForgotten.has(outcome.error.code)) {
+    } else if (write.mayBeApplied && refusalsOfOneCopy.has(outcome.error.code)) {
       write.reject(snapshotMayHold());
     } else {
       write.reject(outcome.error);
