@@ -52,6 +52,31 @@ for (const replication of ['vanilla', 'pipelined'] as const) {
   });
 }
 
+for (const replication of ['vanilla', 'pipelined', 'nilext'] as const) {
+  test(`${replication}: a group keeps its order if the first of two forwarded messages is lost`, async () => {
+    await using cluster = await ReplicaCluster.start({ members: 3, replication });
+    const { clock } = cluster;
+    const leader = (await cluster.awaitLeader()).status().memberId;
+    const follower = cluster.member(leader === 1n ? 2 : 1);
+    const ordered = { ...call(cluster, 60_000), group: {} };
+    await clock.finish(follower.propose(put('k', 'old'), ordered));
+    const events = cluster.eventsOf(leader);
+    const receive = events.receive.bind(events);
+    let forwarded = 0;
+    events.receive = (message) => {
+      if (message.type !== 'forwarded-proposals' || (forwarded += 1) > 1) receive(message);
+    };
+    const first = follower.propose(put('k', 'first'), ordered);
+    await clock.advance(50);
+    const second = follower.propose(put('k', 'second'), ordered);
+    await clock.finish(follower.propose(put('other', 'v'), call(cluster, 1000)));
+    assert.equal(forwarded, 2);
+    await cluster.stop(leader);
+    await clock.finish(Promise.all([first, second]));
+    assert.equal(valueOf(follower, 'k'), 'second');
+  });
+}
+
 test('a leader that stands still counts a late heartbeat for each peer', async () => {
   await using cluster = await ReplicaCluster.start({ members: 3 });
   await cluster.awaitLeader();

@@ -11,12 +11,14 @@ function open() {
   const clock = new ManualClock();
   const member = new SoloMember(clock);
   const keys: string[] = [];
+  const groups = new Set<object | undefined>();
   const order = new ProposalOrder({
     clock,
     linearize: async (call) => member.linearize(call),
-    propose: async (body, call: Call & { onQueued?: () => void }) => {
+    propose: async (body, call: Call & { group?: object; onQueued?: () => void }) => {
       assert(body.$case === 'put');
       keys.push(String(body.put.key));
+      groups.add(call.group);
       if (keys.at(-1) !== 'held') call.onQueued?.();
       return member.propose(body, call);
     },
@@ -31,11 +33,11 @@ function open() {
     await clock.advance(1);
     return keys.join(' ');
   };
-  return { enter, proposed };
+  return { enter, proposed, groups };
 }
 
 test('writes go together in the order of their requests, and later ones wait for their answers', async () => {
-  const { enter, proposed } = open();
+  const { enter, proposed, groups } = open();
   const [a, refused, b, c] = [enter('a'), enter('refused'), enter('b'), enter('c')];
   b.put();
   refused.end();
@@ -47,6 +49,7 @@ test('writes go together in the order of their requests, and later ones wait for
   assert.equal(await proposed(), 'a b');
   b.end();
   assert.equal(await proposed(), 'a b c');
+  assert(groups.size === 1 && !groups.has(undefined), 'they are one group for the replica');
 });
 
 test('nothing overtakes a write that waits outside the queue of the replica', async () => {

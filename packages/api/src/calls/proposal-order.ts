@@ -20,8 +20,8 @@ type Slot = { step: (() => boolean) | null; mustBeFirst: boolean };
 /**
  * Proposes the pipelined writes of each connection in the order of their requests, however long their logins take.
  *
- * They go in waves. A wave enters the replica's queue at once, so it shares a flush. The next wave waits for its answers,
- * because a write that a failed leader has lost is proposed again, and nothing may overtake it meanwhile.
+ * They go in waves. A wave enters the replica's queue at once, so it shares a flush, and the next wave waits for its answers.
+ * The writes of a connection are one group for the replica, which keeps their order when it has to propose some again.
  * The front limits the number of requests.
  */
 export class ProposalOrder {
@@ -44,7 +44,7 @@ export class ProposalOrder {
     };
     return {
       propose: (body, call) =>
-        new Promise((resolve) => wait(() => this.#propose(body, call, resolve), false)),
+        new Promise((resolve) => wait(() => this.#propose(body, call, queue, resolve), false)),
       linearize: (call, keys) => this.#member.linearize(call, keys),
       awaitEarlier: () =>
         new Promise((resolve) =>
@@ -69,13 +69,18 @@ export class ProposalOrder {
   }
 
   /** Returns false if the replica lets the write wait outside its queue, such as for space or for the wall-clock time. */
-  #propose(body: CommandBody, call: Call, resolve: (answer: Promise<CommandResponse>) => void): boolean {
+  #propose(
+    body: CommandBody,
+    call: Call,
+    group: object,
+    resolve: (answer: Promise<CommandResponse>) => void,
+  ): boolean {
     let isQueued = false;
     const onQueued = (): void => {
       isQueued = true;
     };
     if (call instanceof CallContext) call.resume(this.#member.clock.monotonicMs());
-    resolve(this.#member.propose(body, Object.assign(call, { onQueued })));
+    resolve(this.#member.propose(body, Object.assign(call, { group, onQueued })));
     return isQueued;
   }
 }

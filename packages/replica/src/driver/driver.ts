@@ -26,14 +26,11 @@ import { LogReader } from './log-reader.ts';
 import { memberName } from './member-name.ts';
 import { MessageCheck } from './message-check.ts';
 import type { ReadOwner } from './pending-reads.ts';
-import type { HeldWriteQueue, WriteRetries } from './pending-writes.ts';
+import type { HeldWriteQueue, OrderedCall, WriteRetries } from './pending-writes.ts';
 import type { WriteAdmission } from './write-admission.ts';
 import { Persister } from './persister.ts';
 import { Ticker } from '../timing/ticker.ts';
 import { CorruptionGate } from './corruption-gate.ts';
-
-/** `onQueued` tells the caller that writes which it submits from now on are proposed after this one. */
-type OrderedCall = Call & { readonly onQueued?: () => void };
 
 /** In how many iterations after a tick the store is tidied, if there is so much to do. Each takes a few milliseconds. */
 const cleanupIterationsMax = 4;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CommandResponse, StoreError } from '@quorate/kv';
 import { toTerm } from '@quorate/raft';
-import { PendingWrites } from './pending-writes.ts';
+import { type OrderedCall, PendingWrites } from './pending-writes.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 
@@ -222,4 +222,67 @@ test('after a failover, writes close to their deadline are proposed only as othe
     assert.equal(writes.hasWaiting, true);
     assert.equal((await Promise.all(codes)).filter((code) => code === 'no-leader').length, withoutEffect);
   }
+});
+
+const kib = 1024;
+
+/** Writes that are numbered from 1 in their order of arrival. */
+function numberedWrites() {
+  const writes = new PendingWrites({ maxCount: 2000, maxBytes: 10_000 * kib }, new ManualClock());
+  let sequence = 0;
+  return {
+    writes,
+    add: (bytes: number, call: Partial<OrderedCall> = {}) =>
+      codeOf(writes.add((sequence += 1), new Uint8Array(bytes), { deadlineMs: 100, ...call })),
+    take: (term: number) => writes.takeBatch(toTerm(term)).map(({ id }) => id),
+  };
+}
+
+test('writes that are refused or lost wait in their order of arrival', () => {
+  const { writes, add, take } = numberedWrites();
+  for (const bytes of [600 * kib, 600 * kib, 1]) void add(bytes);
+  assert.deepEqual([take(2), take(2)], [[1], [2, 3]]);
+  void add(1);
+  writes.refuse(3, 'transferring');
+  writes.termApplied(toTerm(3));
+  assert.deepEqual([take(3), take(3)], [[1], [2, 3, 4]]);
+});
+
+test('the rest of a group waits for the batch that has its first part, and other writes do not', () => {
+  const endings = {
+    applied: [(writes) => writes.settle(1, { ok: true, response }), [2, 3]],
+    overloaded: [(writes) => writes.refuse(1, 'uncommitted-limit'), [2, 3]],
+    'in a snapshot': [(writes) => writes.snapshotInstalled(toTerm(2)), [2, 3]],
+    'timed out': [(writes) => writes.expire(50), [2, 3]],
+    refused: [(writes) => writes.refuse(1, 'transferring'), [1]],
+    lost: [(writes) => writes.termApplied(toTerm(3)), [1]],
+  } satisfies Record<string, [(writes: PendingWrites) => void, number[]]>;
+  for (const [name, [end, next]] of Object.entries(endings)) {
+    const { writes, add, take } = numberedWrites();
+    const group = {};
+    void add(600 * kib, { group, deadlineMs: 50 });
+    void add(600 * kib, { group });
+    void add(1, { group });
+    void add(1, { group: {} });
+    assert.deepEqual([take(2), take(3), writes.hasWaiting], [[1], [4], false], name);
+    end(writes);
+    assert.deepEqual(take(3), next, name);
+  }
+});
+
+test('a write that joins its group later waits for all that are proposed, and is not proposed once it has failed', async () => {
+  const { writes, add, take } = numberedWrites();
+  const group = {};
+  void add(1, { group });
+  void add(1, { group });
+  assert.deepEqual(take(2), [1, 2]);
+  const impatient = add(1, { group, deadlineMs: 50 });
+  void add(1, { group });
+  assert.deepEqual(take(2), []);
+  writes.expire(50);
+  assert.equal(await impatient, 'no-leader');
+  writes.settle(1, { ok: true, response });
+  assert.deepEqual(take(2), []);
+  writes.termApplied(toTerm(3));
+  assert.deepEqual(take(3), [2, 4]);
 });

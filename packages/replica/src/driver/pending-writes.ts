@@ -32,6 +32,23 @@ type PendingWrite = {
   /** The size of the write and of its expected response. */
   readonly heldBytes: number;
   readonly ticket: QueueTicket;
+  readonly group: WriteGroup | undefined;
+};
+
+/** A call whose write must keep its place among the other writes of its group. */
+export type OrderedCall = Call & {
+  /** Writes with the same object take effect in the order in which they were queued, unless they fail. */
+  readonly group?: object;
+  /** Tells the caller that writes which it submits from now on are queued after this one. */
+  readonly onQueued?: () => void;
+};
+
+type WriteGroup = {
+  /** The group's writes that are proposed. All were in the batch with the number `batch`. */
+  readonly proposed: Set<PendingWrite>;
+  batch: number;
+  /** The writes that wait until `proposed` is empty. They are not in `#waiting`, so that they delay no others. */
+  readonly blocked: Set<PendingWrite>;
 };
 
 /**
@@ -68,6 +85,9 @@ const lateWritesStep = 8;
  * that was proposed in T and is not applied yet never will be. It becomes waiting again, and can be proposed again
  * without being applied twice. The outcome is unknown only if the deadline passes first.
  *
+ * A log has the writes of one batch in their order, but a batch may be lost or refused while a later one commits. So a
+ * group has proposed writes in only one batch at a time, and a write that waits again gets its old place back.
+ *
  * Before all that, a write may be *held* until there is space for it.
  */
 export class PendingWrites {
@@ -76,7 +96,11 @@ export class PendingWrites {
   readonly #maxBytes: number;
   readonly #pending = new Map<number, PendingWrite>();
   /** The writes that are in no log, in the order in which they will be proposed. */
-  readonly #waiting = new Set<PendingWrite>();
+  #waiting = new Set<PendingWrite>();
+  /** False if writes have returned to `#waiting` since it was last sorted. */
+  #isSorted = true;
+  readonly #groups = new WeakMap<object, WriteGroup>();
+  #batchNumber = 0;
   /** The held writes in their order. They are not in `#waiting`. */
   readonly #held = new Map<PendingWrite, HeldWrite>();
   #releasedBytes = 0;
@@ -111,6 +135,7 @@ export class PendingWrites {
   /** Whether a write may be proposed now. */
   get hasWaiting(): boolean {
     if (this.#lateAllowance > 0) return this.#waiting.size > 0;
+    if (!this.#isSorted) this.#sortWaiting();
     return this.#waiting.values().next().value?.isLate === false;
   }
 
@@ -159,7 +184,7 @@ export class PendingWrites {
   add(
     sequence: number,
     data: Uint8Array,
-    call: Call,
+    call: OrderedCall,
     retries: WriteRetries = 'until-deadline',
     answerBytes = 0,
   ): Promise<CommandResponse> {
@@ -192,6 +217,7 @@ export class PendingWrites {
       mayBeApplied: false,
       heldBytes,
       ticket: this.admission.shedder.enter(),
+      group: call.group === undefined ? undefined : this.#groupOf(call.group),
     };
     write.stages?.enter('queue');
     this.#pending.set(sequence, write);
@@ -207,7 +233,15 @@ export class PendingWrites {
     const batch: Proposal[] = [];
     let bytes = 0;
     let hasOrdinaryWrite = false;
+    this.#batchNumber += 1;
+    if (!this.#isSorted) this.#sortWaiting();
     for (const write of this.#waiting) {
+      const { group } = write;
+      if (group !== undefined && group.proposed.size > 0 && group.batch !== this.#batchNumber) {
+        this.#waiting.delete(write);
+        group.blocked.add(write);
+        continue;
+      }
       if (
         batch.length >= batchMaxProposals ||
         (write.isLate && this.#lateAllowance === 0) ||
@@ -226,6 +260,10 @@ export class PendingWrites {
       this.#waiting.delete(write);
       if (write.isLate) this.#lateAllowance -= 1;
       write.proposedTerm = term;
+      if (group !== undefined) {
+        group.proposed.add(write);
+        group.batch = this.#batchNumber;
+      }
       write.stages?.awaitLog('write');
       batch.push({ id: write.sequence, data: write.data });
       bytes += write.data.length;
@@ -334,6 +372,33 @@ export class PendingWrites {
       return;
     }
     this.#waiting.add(write);
+    this.#isSorted = false;
+    if (write.group !== undefined) this.#leaveGroup(write, write.group);
+  }
+
+  /** Restores the order of arrival, which `#pending` has. */
+  #sortWaiting(): void {
+    this.#waiting = new Set([...this.#pending.values()].filter((write) => this.#waiting.has(write)));
+    this.#isSorted = true;
+  }
+
+  #groupOf(key: object): WriteGroup {
+    let group = this.#groups.get(key);
+    if (group === undefined) {
+      group = { proposed: new Set(), batch: 0, blocked: new Set() };
+      this.#groups.set(key, group);
+    }
+    return group;
+  }
+
+  /** Called for a write that is neither proposed nor blocked any more. */
+  #leaveGroup(write: PendingWrite, { proposed, blocked }: WriteGroup): void {
+    proposed.delete(write);
+    blocked.delete(write);
+    if (proposed.size > 0 || blocked.size === 0) return;
+    for (const next of blocked) this.#waiting.add(next);
+    blocked.clear();
+    this.#isSorted = false;
   }
 
   #cancel(sequence: number): void {
@@ -354,6 +419,7 @@ export class PendingWrites {
   #remove(write: PendingWrite): void {
     this.#pending.delete(write.sequence);
     this.#waiting.delete(write);
+    if (write.group !== undefined) this.#leaveGroup(write, write.group);
     this.#bytes -= write.heldBytes;
     if (this.#held.size === 0 || !this.#held.delete(write)) this.#releasedBytes -= write.data.length;
     write.signal?.removeEventListener('abort', write.cancel);
