@@ -227,6 +227,27 @@ describe('when the leader is taken for silent', () => {
   }
 });
 
+describe('when the only log that can win belongs to a member that asks too early', () => {
+  for (const [reason, input] of [
+    ['its election timeout', null],
+    ['a silent leader', { type: 'leader-silent' }],
+  ] as const) {
+    test(`after ${reason}, it asks again soon, then after longer and longer pauses`, () => {
+      const member = SoloMember.inCluster(3, [], { electionTimeoutTicks: 50 });
+      member.follow(2, 2);
+      if (input !== null) member.give(input);
+      while (member.core.role === 'follower') member.tick();
+      member.receive(3, { type: 'pre-vote-response', term: term(2), granted: false });
+      const asked: number[] = [];
+      for (let tick = 1; tick <= 150; tick += 1) {
+        if (member.give({ type: 'tick' }).messages.length > 0) asked.push(tick);
+      }
+      assert.deepEqual(asked, [6, 18, 42, 90, 140]);
+      assert.equal(member.term, 2);
+    });
+  }
+});
+
 describe('when a peer connects while nobody leads', () => {
   const connected = { type: 'peer-connected', peer: memberId(2) } as const;
 

@@ -206,10 +206,11 @@ export function countOwnVote(step: Step): void {
 
 function askForPreVotes(step: Step, reason: string): void {
   const { state } = step;
-  const waitedTicks = state.election.timeoutTicks;
+  // The wait for a leader's next message was no pause between two requests.
+  const waitedTicks = leaderOf(state) === null ? state.election.timeoutTicks : 0;
   becomePreCandidate(step, reason);
-  // A member that asked early may have asked before the others knew that the leader is gone. It asks again soon, then
-  // after longer and longer pauses. Only an election needs the long timeout, because it disturbs the others.
+  // A member may ask before the others know that the leader is gone, and may have the only log that can win. So it asks again
+  // soon, then after longer and longer pauses. Only an election needs the long timeout, because it disturbs the others.
   const againTicks = Math.max(
     2 * waitedTicks,
     votersOf(configurationOf(state)).length * campaignStaggerTicks,
