@@ -14,6 +14,7 @@ const commandOfVersion = {
   3: sessionCommand,
   4: sessionCommand,
   5: sessionCommand,
+  6: sessionCommand,
 };
 
 for (const { commit, version } of earlierReleases) {

@@ -18,6 +18,7 @@ import {
   alice,
   describeEntry,
   engines,
+  enginesSinceFormat6,
   type Expected,
   filesOf,
   post,
@@ -28,6 +29,7 @@ import {
   unpack,
 } from '../fixtures/fixture.ts';
 import { rejectsWithCode } from './harness/eventually.ts';
+import { earlierReleases } from './harness/releases.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { requestTimeoutMs } from './harness/test-cluster.ts';
 
@@ -57,6 +59,17 @@ test('each format version has a fixture', () => {
       `format ${format} has none: run "npm run fixtures -- COMMIT"`,
     );
   }
+});
+
+test('the latest release has a fixture of each engine, and a continuous backup', async () => {
+  const released = await readFile(join(fixtures, '../../release/released.txt'), 'utf8');
+  const commit = released.trim().split(' ').at(-1);
+  const { version } =
+    earlierReleases.find((release) => release.commit === commit) ??
+    assert.fail(`add ${commit} to earlierReleases`);
+  const present = await readdir(join(fixtures, `data-directory-${version}-${commit}`));
+  assert.deepEqual(present.toSorted(), enginesSinceFormat6.toSorted());
+  assert((await readdir(fixtures)).includes(`continuous-backup-${commit}`));
 });
 
 // Its release had only keys: puts, deletions, transactions and compactions. The member with sqlite was killed.
@@ -94,8 +107,9 @@ describe('data-directory-1', () => {
 });
 
 for (const name of names.filter((each) => formatOf(each) > 1)) {
+  const present = await readdir(join(fixtures, name));
   describe(name, () => {
-    for (const engine of engines) {
+    for (const engine of present.includes('segments') ? enginesSinceFormat6 : engines) {
       test(`opens whole, and so does its backup: ${engine}`, async () => {
         await using directory = await TemporaryDirectory.create();
         await unpack(join(fixtures, name, engine), directory.path);

@@ -17,6 +17,7 @@ export const earlierReleases = [
   { commit: '79b69e67', version: 3 },
   { commit: 'b32d652b', version: 4 },
   { commit: 'a1962ada', version: 5 },
+  { commit: '7efad291', version: 6 },
 ] as const;
 
 /** A value for `skip` of a test that needs a release: false if git has its commit, else a reason. */
