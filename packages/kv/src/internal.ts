@@ -39,7 +39,8 @@ export { hasStaleReport, lineageOf, logClockOf, standingStaleReports } from './c
 export { extendLineage } from './cluster/term-table.ts';
 export { termStartIn } from './commands/command.ts';
 export { type Timestamp, timestampIn, timestampsVersion, withTimestamp } from './commands/timestamp.ts';
+export { copyDirectoryName, removeUnfinishedCopy } from './engine/defragmenter.ts';
 export { EngineCopy } from './engine/engine-copy.ts';
-export { fileSystemError, syncDirectory } from './engine/engine-directory.ts';
+export { fileSystemError, syncDirectory, syncFile } from './engine/engine-directory.ts';
 export { appliedIndexIn } from './store-state.ts';
 export { reservedTurnsVersion } from './commands/cluster-version.ts';

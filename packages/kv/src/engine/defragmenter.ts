@@ -5,7 +5,8 @@ import { EngineCopy } from './engine-copy.ts';
 import { fileSystemError, freeBytes, syncDirectory, syncFileNow } from './engine-directory.ts';
 import { EngineError } from './engine-error.ts';
 
-const copyDirectoryName = 'defragment';
+/** The folder in an engine's directory in which a copy grows, also for a change of the engine. */
+export const copyDirectoryName = 'defragment';
 /** A copy leaves as much of the disk to the member's writes as the data takes, within these limits. */
 const reserveMinBytes = 16 * 1024 * 1024;
 const reserveMaxBytes = 128 * 1024 * 1024;
@@ -128,7 +129,7 @@ export class Defragmenter<Kind extends Engine> {
   }
 }
 
-/** Removes what a defragmentation has left in an engine's directory. Throws an EngineError. */
+/** Removes what a defragmentation or a change of the engine has left in an engine's directory. Throws an EngineError. */
 export function removeUnfinishedCopy(directory: string): void {
   try {
     rmSync(path.join(directory, copyDirectoryName), { recursive: true, force: true });

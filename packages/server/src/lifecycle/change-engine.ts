@@ -1,8 +1,17 @@
+import { existsSync } from 'node:fs';
 import { readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { type Engine, EngineError } from '@quorate/kv';
-import { appliedIndexIn, EngineCopy, fileSystemError, syncDirectory } from '@quorate/kv/internal';
+import {
+  appliedIndexIn,
+  copyDirectoryName,
+  EngineCopy,
+  fileSystemError,
+  removeUnfinishedCopy,
+  syncDirectory,
+  syncFile,
+} from '@quorate/kv/internal';
 import type { Logger } from '@quorate/replica';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { ServerError } from '../server-error.ts';
@@ -13,34 +22,45 @@ const filesOf = {
   lmdb: /^(data|lock)\.mdb$/,
   segments: /^(\d{10}\.segment|segments\.manifest(\.new)?)$/,
 } as const;
+/** Without this file the engine is empty. While the engine is closed, it has all the data. */
+const mainFileOf = { sqlite: 'store.sqlite', lmdb: 'data.mdb' } as const;
 type StoredEngine = keyof typeof filesOf;
 const engines = Object.keys(filesOf) as readonly StoredEngine[];
 const reportEveryMs = 5_000;
 
+type Change = {
+  readonly from: StoredEngine;
+  readonly to: StoredEngine;
+  readonly directory: string;
+  readonly logger: Logger;
+  readonly signal: AbortSignal | undefined;
+};
+
 /**
- * Copies the state machine into the configured engine, if it changes from or to `segments`. The file `discard-ENGINE` says that
- * the files of that engine are void, so a crash at any point leaves one whole copy. Rejects with an EngineError or a ServerError.
+ * Copies the state machine into the configured engine, if it changes from or to `segments`.
+ *
+ * After a crash at any point, every release finds each engine whole or empty. The copy grows in the folder of a defragmentation,
+ * which earlier releases remove too. SQLite and LMDB then come and go with their main file. The many files of `segments` come and go
+ * while the file `discard-segments` declares them void, which every release with that engine obeys.
+ *
+ * Rejects with an EngineError or a ServerError, which is `start-cancelled` if the signal ends the copy.
  */
 export async function changeEngine(
   wanted: ServerConfiguration['engine'],
   directory: string,
   logger: Logger,
+  signal?: AbortSignal,
 ): Promise<void> {
-  if (wanted === 'memory') return;
   try {
-    await discardMarked(directory);
-    const names = await readdir(directory);
-    const sources = engines.filter(
-      (each) =>
-        (each === 'segments') !== (wanted === 'segments') && names.some((name) => filesOf[each].test(name)),
-    );
-    const indexIn = async (name: StoredEngine): Promise<number> =>
-      withEngine(name, directory, async (engine) => appliedIndexIn(engine));
-    // A release without `segments`, or a change between the other engines, leaves an older copy behind.
-    for (const source of sources) {
-      if ((await indexIn(source)) > (await indexIn(wanted))) await move(source, wanted, directory, logger);
-      else await writeFile(join(directory, `discard-${source}`), '');
-      await discardMarked(directory);
+    removeUnfinishedCopy(directory);
+    await discardMarked(directory, logger);
+    if (wanted === 'memory') return;
+    // A crash, a release without `segments`, or a change between the other engines leaves a second copy behind.
+    for (const source of engines.filter((each) => (each === 'segments') !== (wanted === 'segments'))) {
+      if ((await filesIn(directory, source)).length === 0) continue;
+      if ((await indexIn(source, directory)) > (await indexIn(wanted, directory)))
+        await move({ from: source, to: wanted, directory, logger, signal });
+      else await discard(source, directory);
     }
   } catch (error) {
     throw error instanceof EngineError || error instanceof ServerError
@@ -49,31 +69,34 @@ export async function changeEngine(
   }
 }
 
-async function move(from: StoredEngine, to: StoredEngine, directory: string, logger: Logger): Promise<void> {
+async function move(change: Change): Promise<void> {
+  const { from, to, directory, logger } = change;
   logger.info(
     { from, to },
     `changes the engine from ${from} to ${to}, which needs room for a copy of the data`,
   );
-  await writeFile(join(directory, `discard-${to}`), '');
-  syncDirectory(directory);
-  await removeFiles(to, directory);
-  await withEngine(from, directory, async (source) =>
-    withEngine(to, directory, async (target) => copy(source, target, logger)),
-  ).catch(async (error: unknown) => {
-    await discardMarked(directory);
-    throw error;
-  });
-  syncDirectory(directory);
-  await rename(join(directory, `discard-${to}`), join(directory, `discard-${from}`));
+  await discard(to, directory);
+  const draft = join(directory, copyDirectoryName);
+  try {
+    await withEngine(from, directory, async (source) =>
+      withEngine(to, draft, async (target) => copy(source, target, change)),
+    );
+    await adopt(to, draft, directory);
+  } finally {
+    removeUnfinishedCopy(directory);
+  }
+  await discard(from, directory);
   logger.info({ from, to }, `has changed the engine to ${to}`);
 }
 
-async function copy(source: Engine, target: Engine, logger: Logger): Promise<void> {
+async function copy(source: Engine, target: Engine, { logger, signal }: Change): Promise<void> {
   const copying = new EngineCopy(source, target);
   const mibOf = (engine: Engine): number => Math.round(engine.size().inUseBytes / 2 ** 20);
   for (let reportedMs = performance.now(); !copying.step(); ) {
-    do await setImmediate();
-    while (target.upkeep !== 'done');
+    do {
+      await setImmediate();
+      if (signal?.aborted === true) throw new ServerError('start-cancelled', 'the start was cancelled');
+    } while (target.upkeep !== 'done');
     if (performance.now() - reportedMs < reportEveryMs) continue;
     reportedMs = performance.now();
     logger.info({}, `has copied ${mibOf(target)} of about ${mibOf(source)} MiB to the new engine`);
@@ -81,20 +104,83 @@ async function copy(source: Engine, target: Engine, logger: Logger): Promise<voi
   await target.sync();
 }
 
-async function discardMarked(directory: string): Promise<void> {
-  const names = await readdir(directory);
-  for (const engine of engines.filter((each) => names.includes(`discard-${each}`))) {
-    syncDirectory(directory);
-    await removeFiles(engine, directory);
-    await rm(join(directory, `discard-${engine}`));
+/** Moves a closed engine from `draft` to `directory`, which has no files of that engine. */
+async function adopt(engine: StoredEngine, draft: string, directory: string): Promise<void> {
+  const take = async (name: string): Promise<void> => rename(join(draft, name), join(directory, name));
+  if (engine === 'segments') {
+    await whileSegmentsAreVoid(directory, async () => {
+      for (const name of await filesIn(draft, engine)) await take(name);
+    });
+    return;
+  }
+  const path = join(draft, mainFileOf[engine]);
+  // SQLite does not report it if it cannot copy its log into the file when it closes.
+  if (existsSync(`${path}-wal`))
+    throw new EngineError('locked', `another program has ${path} open, or the disk is full`, { path });
+  await syncFile(path);
+  await take(mainFileOf[engine]);
+  syncDirectory(directory);
+}
+
+async function discard(engine: StoredEngine, directory: string): Promise<void> {
+  const removeFiles = async (): Promise<void> => {
+    for (const name of await filesIn(directory, engine)) await rm(join(directory, name));
+  };
+  // The process that has made the other copy may have crashed before its name was durable.
+  syncDirectory(directory);
+  if (engine === 'segments') return whileSegmentsAreVoid(directory, removeFiles);
+  // SQLite ignores a log without its database, but would open a database without its log.
+  await rm(join(directory, mainFileOf[engine]), { force: true });
+  syncDirectory(directory);
+  await removeFiles();
+  syncDirectory(directory);
+}
+
+async function whileSegmentsAreVoid(directory: string, work: () => Promise<void>): Promise<void> {
+  const marker = join(directory, 'discard-segments');
+  await writeFile(marker, '');
+  syncDirectory(directory);
+  await work();
+  syncDirectory(directory);
+  await rm(marker);
+  syncDirectory(directory);
+}
+
+/**
+ * Removes the engines that a file `discard-ENGINE` declares void. Only release 0.5.0 marks SQLite and LMDB so. Earlier releases
+ * ignore the mark, so such a copy may have got writes that exist nowhere else. It is then kept, but not used, as it may lack keys.
+ */
+async function discardMarked(directory: string, logger: Logger): Promise<void> {
+  const markerOf = (engine: StoredEngine): string => join(directory, `discard-${engine}`);
+  if (existsSync(markerOf('segments'))) await discard('segments', directory);
+  for (const engine of ['sqlite', 'lmdb'] as const) {
+    if (!existsSync(markerOf(engine))) continue;
+    const index = await indexIn(engine, directory).catch((error: unknown) => {
+      logger.info({ err: error }, `the unfinished copy in ${engine} cannot be read, and is removed`);
+      return 0;
+    });
+    if (index > (await indexIn('segments', directory))) {
+      const file = join(directory, mainFileOf[engine]);
+      await rename(file, `${file}.damaged`);
+      logger.warn(
+        { path: `${file}.damaged` },
+        `an earlier release has used ${file} after an interrupted change of the engine, so it may lack keys. It is kept as ${file}.damaged: delete that when the member serves again`,
+      );
+    }
+    await discard(engine, directory);
+    await rm(markerOf(engine));
     syncDirectory(directory);
   }
 }
 
-async function removeFiles(engine: StoredEngine, directory: string): Promise<void> {
-  for (const name of await readdir(directory))
-    if (filesOf[engine].test(name)) await rm(join(directory, name));
-  syncDirectory(directory);
+async function filesIn(directory: string, engine: StoredEngine): Promise<string[]> {
+  return (await readdir(directory)).filter((name) => filesOf[engine].test(name));
+}
+
+/** The applied index of an engine. It does not create one that has no files. */
+async function indexIn(name: StoredEngine, directory: string): Promise<number> {
+  if ((await filesIn(directory, name)).length === 0) return 0;
+  return withEngine(name, directory, async (engine) => appliedIndexIn(engine));
 }
 
 async function withEngine<Result>(

@@ -181,9 +181,9 @@ async function openStore(
   { engine: name, maxTxnOps }: ServerConfiguration,
   directory: string,
   engineLogBytes: number,
-  { clock, logger, metrics, budget: { bytes, counts } }: MemberHost,
+  { clock, logger, metrics, signal, budget: { bytes, counts } }: MemberHost,
 ): Promise<Store> {
-  await changeEngine(name, directory, logger);
+  await changeEngine(name, directory, logger, signal);
   const opened = await openEngine(name, directory, { logBytes: engineLogBytes });
   opened.onWarning?.((warning) => {
     const isLasting = 'isLasting' in warning && warning.isLasting === true;
