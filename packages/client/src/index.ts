@@ -87,7 +87,7 @@ export { type WatchBatch, WatchEvent } from './keys/watch/watch-event.ts';
 export type { HeldLock, HolderOptions, LockedWork } from './coordination/locked-work.ts';
 export type { LiveOptions } from './values/prefix-mirror.ts';
 export type { Live, LiveState, LiveUpdate } from './values/live.ts';
-export type { TxListOptions, TxValues } from './values/tx-values.ts';
+export type { TxListOptions, TxValuePutOptions, TxValues } from './values/tx-values.ts';
 export type { ValueEntry } from './values/value-entries.ts';
 export type { StandardSchema } from './values/schema.ts';
 export type {

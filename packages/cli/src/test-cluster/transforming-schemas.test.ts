@@ -25,6 +25,9 @@ test('an update that would transform an untouched field again is refused', async
     [product, lamp, sell],
     [product, lamp, (old: object) => Object.assign(old, { stock: 1 })],
     [cents, 20, (old) => old],
+    [product, lamp, (old) => old],
+    [z.array(product), [lamp], (old: unknown[]) => old.filter(() => true)],
+    [z.object({ net: cents, gross: cents }), { net: 1, gross: 2 }, (old: object) => ({ ...old })],
     [z.array(product), [{ price: 1, stock: 1 }, lamp], (old: unknown[]) => old.slice(1)],
     [z.array(product), [lamp], (old: (typeof lamp)[]) => old.map(sell)],
     [z.array(cents), [1, 100], (old: number[]) => [...old, 5]],
@@ -55,10 +58,11 @@ test('harmless transforms, computed fields and functions that convert back store
       { stock: 9, at: '2020-01-01', name: ' a ' },
       sell,
     ],
+    [stocked.extend({ at: z.date().default(new Date(0)) }), { stock: 9 }, () => ({ stock: 1 })],
     [
-      stocked.extend({ color: z.string().default('red'), at: z.coerce.date().default(new Date(0)) }),
+      stocked.loose().transform((old) => ({ ...old, twice: 2 * old.stock })),
       { stock: 9 },
-      sell,
+      () => ({ stock: 1 }),
     ],
     [
       stocked.transform((old) => ({ ...old, readAt: new Date(), ageMs: performance.now() })),
@@ -119,6 +123,7 @@ test('a generated default is stored, or the write is refused', async () => {
   assert.deepEqual(await client.values('').get('k'), {
     id: written.id,
     at: written.at.toISOString(),
+    color: 'red',
     items: [{ id: written.items[0]?.id, price: 1 }],
   });
   const other = client.values(
@@ -132,4 +137,95 @@ test('a generated default is stored, or the write is refused', async () => {
       message: /lacks "field"/,
     });
   assert.equal(await client.get('none'), null);
+});
+
+test('a new input that equals the old output is stored if it is the only change, or is declared as input', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  const view = client.values('', product);
+  type Write = (change: typeof sell, options?: { asInput: boolean }) => Promise<unknown>;
+  const writes: Write[] = [
+    (change, options) => view.update('k', (old) => change(old ?? assert.fail()), options),
+    (change, options) =>
+      client.transact(async (tx) =>
+        view.in(tx).put('k', change((await view.in(tx).get('k')) ?? assert.fail()), options),
+      ),
+  ];
+  for (const write of writes) {
+    await view.put('k', lamp);
+    await write((old) => ({ ...old, price: 2_000 }));
+    assert.deepEqual(await view.get('k'), { price: 200_000, stock: 9 });
+    await view.put('k', lamp);
+    await assert.rejects(
+      write(() => ({ price: 2_000, stock: 1 }), { asInput: false }),
+      { ...twice, hint: /asInput: true/ },
+    );
+    await write(() => ({ price: 2_000, stock: 1 }), { asInput: true });
+    assert.deepEqual(await view.get('k'), { price: 200_000, stock: 1 });
+  }
+});
+
+test('every default that reads back as itself is stored, and no other', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  // A generated default may give the same value in many runs, so this one stands for all of them.
+  const id = z.string().default(() => 'x');
+  const epoch = z.date().default(new Date(0));
+  const sorted = z
+    .array(z.object({ rank: z.number(), id: z.string().default(() => randomUUID()) }))
+    .transform((all) => all.toSorted((a, b) => a.rank - b.rank));
+  const unsorted = [{ rank: 2, id: 'old' }, { rank: 1 }];
+  const cases: [schema: StandardSchema, given: unknown, stored: unknown][] = [
+    [z.union([stocked, z.object({ id, epoch })]), {}, { id: 'x' }],
+    [z.tuple([z.number(), id]), [1], [1, 'x']],
+    [z.record(z.string(), z.object({ id })), { a: {} }, { a: { id: 'x' } }],
+    [z.object({ id: z.string().catch('x') }), {}, { id: 'x' }],
+    [z.preprocess((raw: object) => ({ ...raw }), z.object({ id })), {}, { id: 'x' }],
+    [
+      z.object({
+        id,
+        big: z.bigint().default(0n),
+        any: z.any().default(new Set()),
+        price: cents.prefault(5),
+      }),
+      {},
+      { id: 'x' },
+    ],
+    [z.strictObject({ id }).transform((old) => ({ ...old, nonce: randomUUID() })), {}, { id: 'x' }],
+    [z.object({ id: z.string().optional() }).transform(() => ({ id: randomUUID() })), {}, {}],
+    [
+      z.object({ id: z.string().optional() }).transform((old) => ({ id: old.id ?? 'x', isNew: !old.id })),
+      {},
+      {},
+    ],
+    [z.array(z.string()).transform((all) => [...all, randomUUID()]), ['a'], ['a']],
+    [sorted, unsorted, unsorted],
+    [valibot.object({ id: valibot.nullable(valibot.string(), 'x') }), { id: null }, { id: 'x' }],
+    [
+      valibot.pipe(
+        valibot.strictObject({}),
+        valibot.transform(() => ({ nonce: randomUUID() })),
+      ),
+      {},
+      {},
+    ],
+  ];
+  for (const [index, [schema, given, stored]] of cases.entries()) {
+    for (const key of ['first', 'second']) {
+      await cluster.client.values('', schema).put(key, given);
+      assert.deepEqual(await cluster.client.values('').get(key), stored, `case ${index}`);
+    }
+  }
+  const view = cluster.client.values('', sorted);
+  assert.deepEqual(await view.update('new', () => [{ rank: 2 }, { rank: 1 }]), await view.get('new'));
+});
+
+test('a default from the clock that cannot be stored is refused, whatever it looks like', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  for (const field of [
+    z.bigint().default(() => BigInt(Date.now())),
+    z.date().default(() => new Date(Date.now() + 1e12)),
+  ]) {
+    const view = cluster.client.values('', z.union([stocked, z.object({ field })]));
+    await assert.rejects(view.put('k', {}), { code: 'invalid-value', message: /lacks "field"/ });
+  }
 });

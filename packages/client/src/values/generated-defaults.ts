@@ -1,83 +1,187 @@
+import { isDeepStrictEqual } from 'node:util';
 import {
   agreeAt,
+  defineAt,
   differences,
   fieldAt,
-  isBranch,
   isRecord,
   type Path,
+  type Run,
   type Trial,
   withFields,
 } from './json-trees.ts';
 
-/** The input to store instead of the given one, or the field whose default cannot be stored. Null if the given input will do. */
-type Completion = { readonly input: unknown } | { readonly unstorable: Path } | null;
+/** An input with defaults, the paths of those, and what the schema makes of it. */
+type Completed = { readonly input: unknown; readonly paths: readonly Path[]; readonly value: unknown };
 
-const dayMs = 24 * 60 * 60 * 1000;
+/** What to store instead of the given input, or the field whose default cannot be stored. Null if the given input will do. */
+type Completion = Completed | { readonly unstorable: Path } | null;
+
+/** One write: the given JSON, the schema's first run on it, and the means to run it again. */
+type Write = { readonly given: unknown; readonly first: Run; readonly trial: Trial };
+
+/** A random choice between two values looks constant in this many runs once in a million times. */
+const runsMax = 20;
+const constantsMax = 256;
+/** Bounds the wait for the next millisecond, because a test may have stopped the clock. */
+const clockReadsMax = 200_000;
 /** No schema of an id or a time accepts this. */
 const misfit = [{}];
 
+/** The constant defaults that each schema cannot store. It takes many runs to show that one is constant, so that is done once. */
+const constantsOf = new WeakMap<object, Set<string>>();
+
 /**
- * Adds the defaults to an input that each read would generate anew, such as an id or the time of creation. Constant defaults stay
- * out, so that a later schema can change them. So do fields that the schema computes whatever the input has in their place.
- *
- * `output` is the JSON of what the schema has made of `given`.
+ * Adds every default to an input that reads back as itself, because any of them may be generated, such as an id or a time.
+ * A default that does not read back stays out if it is constant. Otherwise the caller refuses the write.
  */
-export async function completeDefaults(given: unknown, output: unknown, trial: Trial): Promise<Completion> {
-  const filled = differences(given, output).filter(
+export async function completeDefaults(schema: object, write: Write): Promise<Completion> {
+  const { given, first } = write;
+  const constants = constantsOf.get(schema) ?? new Set<string>();
+  const filled = differences(given, first.output).filter(
     (path) =>
       path.length > 0 &&
-      isRecord(fieldAt(given, path.slice(0, -1))) &&
       (fieldAt(given, path) ?? null) === null &&
-      fieldAt(output, path) !== undefined,
+      fieldAt(first.output, path) !== undefined &&
+      !constants.has(labelOf(first.output, path)),
   );
   if (filled.length === 0) return null;
-  // A schema's defaults read this clock, and not the client's.
-  const startedAtMs = Date.now();
-  const { output: second } = await trial(given);
-  if (second === undefined) return null;
-  // Two runs often see the same time, so a default from the clock is recognized by its value: from today's date to an expiry.
-  const isTime = (path: Path): boolean =>
-    hasTime(fieldAt(output, path), startedAtMs - 2 * dayMs, startedAtMs + 400 * dayMs);
-  const generated = filled.filter((path) => isTime(path) || !agreeAt(output, second, path));
-  if (generated.length === 0) return null;
-
-  const complete = (paths: readonly Path[]): unknown =>
-    withFields(given, paths, (path) => fieldAt(output, path));
-  const isChecked = among((await trial(withFields(given, generated, () => misfit))).refused);
-  const withAll = await trial(complete(generated));
-  const holds = (path: Path): boolean => agreeAt(output, withAll.output, path);
-  const defaults = generated.filter((path) => isChecked(path) || (!isTime(path) && holds(path)));
+  const named = await askedByName(write, filled);
+  const defaults = [...named];
+  for (const group of byName(filled.filter((path) => !named.has(path))))
+    if (!(await isComputed(write, group))) for (const path of group) defaults.push(path);
   if (defaults.length === 0) return null;
+  const all = await readBack(write, defaults, 'exactly');
+  if (all !== null) return all;
 
-  const input = complete(defaults);
-  const completed = defaults.length === generated.length ? withAll : await trial(input);
-  const changed = differences(output, completed.output);
-  if (changed.length === 0) return { input };
-  const lost = defaults.filter((path) => !agreeAt(output, completed.output, path));
-  const { output: last } = await trial(given);
-  // A field that is computed from the time differs with any input.
-  const isHarmless = completed.output !== undefined && changed.every((path) => !agreeAt(output, last, path));
-  if (isHarmless && lost.every(isTime)) return { input };
-  // Any time but the present may be a constant, which is no reason to refuse a write.
-  const isRefused = among(completed.refused);
-  const unstorable =
-    lost.find((path) => isRefused(path) && hasTime(fieldAt(second, path), startedAtMs, Date.now())) ??
-    lost.find((path) => !isTime(path));
-  return unstorable === undefined ? null : { unstorable };
+  let kept: Completed | null = null;
+  for (const group of byName(defaults)) {
+    const before: readonly Path[] = kept?.paths ?? [];
+    let more = await readBack(write, [...before, ...group], 'exactly');
+    if (more === null && (group.some((path) => named.has(path)) || !(await isUnknown(write, group)))) {
+      const generated = await varying(write, group);
+      if (generated.length > 0) {
+        more = await readBack(write, [...before, ...generated], 'as JSON');
+        if (more === null && !(await isOverwritten(write, generated)))
+          return { unstorable: generated[0] as Path };
+      }
+      if (constants.size >= constantsMax) constants.clear();
+      for (const path of group.slice(0, constantsMax))
+        if (!generated.includes(path)) constants.add(labelOf(first.output, path));
+      constantsOf.set(schema, constants);
+    }
+    kept = more ?? kept;
+  }
+  return kept;
 }
 
-/** Tests whether one of `paths` leads to a field or into it. */
-function among(paths: readonly Path[]): (path: Path) => boolean {
-  const texts = new Set(
-    paths.flatMap((path) => path.map((_, index) => JSON.stringify(path.slice(0, index + 1)))),
+function completed({ given, first }: Write, paths: readonly Path[]): unknown {
+  return withFields(given, paths, (path) => fieldAt(first.output, path));
+}
+
+/** Groups fields by their name, so that the number of runs does not grow with the length of an array. */
+function byName(paths: readonly Path[]): Path[][] {
+  const groups = new Map<string, Path[]>();
+  for (const path of paths) {
+    const name = (path.at(-1) as string).replace(/^\d+$/, '');
+    if (groups.get(name)?.push(path) === undefined) groups.set(name, [path]);
+  }
+  return [...groups.values()];
+}
+
+/** The fields that the schema looks up in its input. Each is offered by a getter that a loop over the keys does not see. */
+async function askedByName({ given, first, trial }: Write, paths: readonly Path[]): Promise<Set<Path>> {
+  const asked = new Set(paths.filter((path) => fieldAt(given, path) === null));
+  const missing = paths.filter((path) => !asked.has(path) && isRecord(fieldAt(given, path.slice(0, -1))));
+  await trial(given, (copy) => {
+    for (const path of missing) {
+      const get = (): unknown => {
+        asked.add(path);
+        return JSON.parse(JSON.stringify(fieldAt(first.output, path)));
+      };
+      defineAt(copy, path, { get });
+    }
+  });
+  return asked;
+}
+
+/** Whether the schema gives these fields the same values, whatever the input has in their place. */
+async function isComputed({ given, first, trial }: Write, paths: readonly Path[]): Promise<boolean> {
+  const { output } = await trial(withFields(given, paths, () => misfit));
+  return paths.every((path) => agreeAt(first.output, output, path));
+}
+
+/** Whether the schema refuses the very names, as a strict object does with the fields that its transform adds. */
+async function isUnknown({ given, trial }: Write, paths: readonly Path[]): Promise<boolean> {
+  const { output } = await trial(given, (copy) => {
+    for (const path of paths) defineAt(copy, path, { value: undefined, enumerable: true, writable: true });
+  });
+  return output === undefined;
+}
+
+/** Whether a transform sets these fields anew although the input has them. They are no defaults then. */
+async function isOverwritten(write: Write, paths: readonly Path[]): Promise<boolean> {
+  const given = completed(write, paths);
+  const [first, without] = [await write.trial(given), await write.trial(write.given)];
+  if (first.output === undefined) return false;
+  if (paths.every((path) => agreeAt(first.output, without.output, path))) return true;
+  if (paths.every((path) => hasGrown(write.first.output, first.output, path))) return true;
+  return (await varying({ ...write, given, first }, paths)).length > 0;
+}
+
+/** Whether the array with this item has become longer, because a transform has appended another item behind the stored one. */
+function hasGrown(before: unknown, after: unknown, path: Path): boolean {
+  const [one, other] = [before, after].map((tree) => fieldAt(tree, path.slice(0, -1)));
+  return Array.isArray(one) && Array.isArray(other) && other.length > one.length;
+}
+
+/**
+ * Tries to store some defaults. Null if they do not read back as themselves, or change another field. `as JSON` allows a `Date` to
+ * come back as a string, and defaults to change places in an array that the schema sorts.
+ */
+async function readBack(
+  write: Write,
+  paths: readonly Path[],
+  how: 'exactly' | 'as JSON',
+): Promise<Completed | null> {
+  const { first, trial } = write;
+  const input = completed(write, paths);
+  const { output, value } = await trial(input);
+  const labelsIn = (tree: unknown): string[] => paths.map((path) => labelOf(tree, path)).sort();
+  const isItself =
+    how === 'exactly'
+      ? paths.every((path) => agreeAt(first.output, output, path) && agreeAt(first.value, value, path))
+      : isDeepStrictEqual(labelsIn(first.output), labelsIn(output));
+  if (!isItself || paths.some((path) => hasGrown(first.output, output, path))) return null;
+  const changed = differences(
+    withFields(first.output, paths, (path) => fieldAt(output, path)),
+    output,
   );
-  return (path) => texts.has(JSON.stringify(path));
+  if (changed.length === 0) return { input, paths, value };
+  // In an array that the schema sorts or filters, a value may have been copied from one item to another.
+  const stored = new Set(labelsIn(first.output));
+  if (changed.some((path) => stored.has(labelOf(output, path)))) return null;
+  // Another field may have changed because it is generated, and not because of the stored defaults.
+  const { output: again } = await trial(input);
+  const suspects = changed.filter((path) => agreeAt(output, again, path));
+  return (await varying(write, suspects)).length === suspects.length ? { input, paths, value } : null;
 }
 
-/** Whether a tree has a time in this span: as ISO 8601, or in seconds or milliseconds since 1970. */
-function hasTime(tree: unknown, fromMs: number, toMs: number): boolean {
-  if (isBranch(tree)) return Object.values(tree).some((child) => hasTime(child, fromMs, toMs));
-  const isWithin = (timeMs: number): boolean => timeMs >= fromMs && timeMs <= toMs;
-  if (typeof tree === 'number') return isWithin(tree) || isWithin(tree * 1000);
-  return typeof tree === 'string' && /^\d{4}-\d\d-\d\d/.test(tree) && isWithin(Date.parse(tree));
+/** The depth, name and value of a field, which are the same in any item of an array or a record. */
+function labelOf(tree: unknown, path: Path): string {
+  return JSON.stringify([path.length, path.at(-1), fieldAt(tree, path)]);
+}
+
+/** The fields that are seen to differ from the first run, when the schema runs on the same input again and later. */
+async function varying({ given, first, trial }: Write, paths: readonly Path[]): Promise<Path[]> {
+  const found = new Set<Path>();
+  // A schema's defaults read this clock, and not the client's.
+  const startedAtMs = paths.length === 0 ? 0 : Date.now();
+  for (let run = 1; run <= runsMax && found.size < paths.length; run += 1) {
+    if (run === runsMax) for (let read = 0; read < clockReadsMax && Date.now() === startedAtMs; ) read += 1;
+    const { output } = await trial(given);
+    if (output === undefined) break;
+    for (const path of paths) if (!agreeAt(first.output, output, path)) found.add(path);
+  }
+  return [...found];
 }

@@ -5,10 +5,11 @@ import { tagOf } from '@quorate/protocol/internal/realms';
 /** The names and indexes that lead to a field. */
 export type Path = readonly string[];
 
-/** Runs a schema. `output` is JSON, or undefined if the input is not valid. `refused` has the paths of the issues. */
-export type Trial = (
-  input: unknown,
-) => Promise<{ readonly output: unknown; readonly refused: readonly Path[] }>;
+/** What a schema has made of an input: `value` itself, and its JSON as `output`. Both are undefined if the input is not valid. */
+export type Run = { readonly value: unknown; readonly output: unknown };
+
+/** Runs a schema on a copy of the input, which `edit` may change first. */
+export type Trial = (input: unknown, edit?: (copy: unknown) => void) => Promise<Run>;
 
 /** A schema's output as JSON, for comparisons. An output may be anything: one without JSON, such as a cycle, counts as null. */
 export function outputText(output: unknown): string {
@@ -55,10 +56,14 @@ export function differences(one: unknown, other: unknown, path: Path = []): Path
 /** A copy in which some fields are set. Their parents must exist. */
 export function withFields(tree: unknown, paths: readonly Path[], valueAt: (path: Path) => unknown): unknown {
   const copy: unknown = JSON.parse(JSON.stringify(tree));
-  for (const path of paths) {
-    // An assignment would treat `__proto__` specially.
-    const field = { value: valueAt(path), enumerable: true };
-    Object.defineProperty(fieldAt(copy, path.slice(0, -1)), path.at(-1) as string, field);
-  }
+  for (const path of paths) defineAt(copy, path, { value: valueAt(path), enumerable: true });
   return copy;
+}
+
+/** Sets a field whose parent exists. An assignment would treat `__proto__` specially. */
+export function defineAt(tree: unknown, path: Path, field: PropertyDescriptor): void {
+  Object.defineProperty(fieldAt(tree, path.slice(0, -1)), path.at(-1) as string, {
+    ...field,
+    configurable: true,
+  });
 }

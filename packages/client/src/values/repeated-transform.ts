@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { agreeAt, childOf, isRecord, type Path, type Trial } from './json-trees.ts';
+import { agreeAt, childOf, differences, fieldAt, isRecord, type Path, type Trial } from './json-trees.ts';
 
 /** A value, or one of its fields, at each stage of a read and the write that follows it. All are JSON. */
 type Stages = {
@@ -14,6 +14,9 @@ type Stages = {
   readonly next: unknown;
 };
 
+/** The very objects that the program writes, and that it got from the read. */
+type Objects = { readonly input: unknown; readonly output: unknown };
+
 /**
  * Finds a field that the program writes back as it was read, and that changes because the schema transforms it again.
  *
@@ -22,7 +25,11 @@ type Stages = {
  *
  * The caller refuses the write. To store the old form instead would silently lose a new input that happens to equal the old output.
  */
-export async function findRepeatedTransform(stages: Stages, trial: Trial): Promise<Path | undefined> {
+export async function findRepeatedTransform(
+  stages: Stages,
+  objects: Objects,
+  trial: Trial,
+): Promise<Path | undefined> {
   const changed: Path[] = [];
   restore(stages, [], changed);
   if (changed.length === 0) return undefined;
@@ -31,7 +38,31 @@ export async function findRepeatedTransform(stages: Stages, trial: Trial): Promi
   if (suspects.length === 0) return undefined;
   const { output: intended } = await trial(restored);
   const { output: again } = await trial(stages.given);
-  return suspects.find((path) => !agreeAt(intended, stages.next, path) && agreeAt(again, stages.next, path));
+  const repeated = suspects.filter(
+    (path) => !agreeAt(intended, stages.next, path) && agreeAt(again, stages.next, path),
+  );
+  return isNewInput(stages, objects, repeated) ? undefined : repeated[0];
+}
+
+/**
+ * Whether the write would be pointless unless the field is new input: it is the only such field, every other one is as it was
+ * read or stored, and the program has built the objects around it. Of two such fields, one may well be untouched.
+ */
+function isNewInput(
+  { stored, read, given, next }: Stages,
+  objects: Objects,
+  paths: readonly Path[],
+): boolean {
+  const [field, second] = paths.flatMap((path) =>
+    differences(fieldAt(given, path), fieldAt(next, path), path),
+  );
+  if (field === undefined || second !== undefined) return false;
+  const parents = [[], ...field.slice(0, -1).map((_, index) => field.slice(0, index + 1))];
+  const isHandedBack = (path: Path): boolean =>
+    fieldAt(objects.input, path) === fieldAt(objects.output, path);
+  return (
+    !parents.some(isHandedBack) && differences(given, read).every((path) => agreeAt(given, stored, path))
+  );
 }
 
 /** Returns `given` with the stored form of each field that is untouched but would change. Adds their paths to `found`. */

@@ -24,8 +24,13 @@ export type StandardSchema<Input = unknown, Output = Input> = {
   };
 };
 
-/** A stored text, and the JSON of the different output that a schema has made of it. */
-export type Reading = { readonly schema: object; readonly stored: string; readonly read: string };
+/** A stored text, the different `value` that a schema has made of it, and the JSON of that value when it was read. */
+export type Reading = {
+  readonly schema: object;
+  readonly stored: string;
+  readonly read: string;
+  readonly value: unknown;
+};
 
 /** The most issues that a message names. `cause` has all. */
 const namedIssuesMax = 3;
@@ -53,11 +58,11 @@ export class JsonCodec<Input, Output> {
   readingOf(entry: KeyValue | null, value: Output | undefined): Reading | undefined {
     if (this.#schema === undefined || entry === null) return undefined;
     const [stored, read] = [entry.text(), outputText(value)];
-    return stored === read ? undefined : { schema: this.#schema, stored, read };
+    return stored === read ? undefined : { schema: this.#schema, stored, read, value };
   }
 
   /**
-   * The text to store, and what a reader will make of it. The text is the schema's input with its generated defaults, because the
+   * The text to store, and what a reader will make of it. The text is the schema's input with its defaults, because the
    * output of a transforming schema would not pass it again. `reading` is what the input was made from. Rejects with `invalid-value`.
    */
   async encode(
@@ -74,30 +79,39 @@ export class JsonCodec<Input, Output> {
     if (text === undefined)
       throw invalid(key, 'new', `cannot be written as JSON: its type is ${typeof input}`).error;
     const value = valueOf(await this.#parse(key, 'new', text));
-    const nextText = this.#schema === undefined ? text : outputText(value);
+    if (this.#schema === undefined) return { text, value };
+    const nextText = outputText(value);
     if (nextText === text) return { text, value };
 
     const [given, next]: unknown[] = [JSON.parse(text), JSON.parse(nextText)];
-    const trial: Trial = (json) => this.#try(key, json);
+    const trial: Trial = (json, edit) => this.#try(key, json, edit);
     if (reading !== undefined && reading.schema === this.#schema) {
       const [stored, read]: unknown[] = [JSON.parse(reading.stored), JSON.parse(reading.read)];
-      const path = await findRepeatedTransform({ stored, read, given, next }, trial);
+      const path = await findRepeatedTransform(
+        { stored, read, given, next },
+        { input, output: reading.value },
+        trial,
+      );
       if (path !== undefined) throw transformedTwice(key, path);
     }
-    const completion = await completeDefaults(given, next, trial);
+    const completion = await completeDefaults(this.#schema, { given, first: { value, output: next }, trial });
     if (completion === null) return { text, value };
     if ('unstorable' in completion) throw unstorableDefault(key, completion.unstorable);
-    return { text: JSON.stringify(completion.input), value };
+    return { text: JSON.stringify(completion.input), value: completion.value as Output };
   }
 
-  async #try(key: string, json: unknown): ReturnType<Trial> {
-    const decoded = await this.#parse(key, 'new', JSON.stringify(json));
-    if (decoded.error === null) return { output: JSON.parse(outputText(decoded.value)), refused: [] };
-    const { cause } = decoded.error;
-    return { output: undefined, refused: Array.isArray(cause) ? Array.from(cause, pathOf) : [] };
+  async #try(key: string, json: unknown, edit: Parameters<Trial>[1]): ReturnType<Trial> {
+    const decoded = await this.#parse(key, 'new', JSON.stringify(json), edit);
+    if (decoded.error !== null) return { value: undefined, output: undefined };
+    return { value: decoded.value, output: JSON.parse(outputText(decoded.value)) };
   }
 
-  async #parse(key: string, which: 'stored' | 'new', text: string): Promise<Decoded<Output>> {
+  async #parse(
+    key: string,
+    which: 'stored' | 'new',
+    text: string,
+    edit?: Parameters<Trial>[1],
+  ): Promise<Decoded<Output>> {
     let json: unknown;
     try {
       json = JSON.parse(text);
@@ -105,6 +119,7 @@ export class JsonCodec<Input, Output> {
       return invalid(key, which, 'is not JSON', cause);
     }
     if (this.#schema === undefined) return { value: json as Output, error: null };
+    edit?.(json);
     try {
       const verdict = await asProgram(validate, this.#schema, json);
       if (verdict.issues === undefined) return { value: verdict.value, error: null };
@@ -153,7 +168,7 @@ function transformedTwice(key: string, path: Path): QuorateError {
   const what = path.length === 0 ? 'is' : `has ${JSON.stringify(path.join('.'))}`;
   const message = `the new value of ${JSON.stringify(key)} ${what} as it was read, and the schema would transform it a second time`;
   const hint =
-    "A read returns the schema's output, but a write takes its input. Convert it back, or write through a view whose schema does not transform it.";
+    "A read returns the schema's output, but a write takes its input. Convert it back. If it is new input already, give the option { asInput: true }.";
   return new QuorateError('invalid-value', message, { key, hint });
 }
 
@@ -164,11 +179,7 @@ function unstorableDefault(key: string, path: Path): QuorateError {
   return new QuorateError('invalid-value', message, { key, hint });
 }
 
-function pathOf({ path = [] }: Issue): Path {
-  return Array.from(path, (step) => String(typeof step === 'object' ? step.key : step));
-}
-
-function describe(issue: Issue): string {
-  const [names, message] = [pathOf(issue), issue.message];
+function describe({ path = [], message }: Issue): string {
+  const names = Array.from(path, (step) => String(typeof step === 'object' ? step.key : step));
   return names.length === 0 ? message : `${names.join('.')}: ${message}`;
 }

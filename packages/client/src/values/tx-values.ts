@@ -15,6 +15,16 @@ export type TxListOptions = Omit<TxRangeOptions, 'keysOnly'> & {
   readonly onInvalid?: (error: QuorateError) => void;
 };
 
+export type TxValuePutOptions = TxPutOptions & {
+  /** Says that the value is the schema's input, so that a field is stored even if it equals what was read. Default false. */
+  readonly asInput?: boolean;
+};
+
+const putOptions = new OptionNames<TxValuePutOptions>(
+  { ttlSeconds: true, lease: true, keepLease: true, asInput: true },
+  { instead: insteadInTx },
+);
+
 const listOptions = new OptionNames<TxListOptions>(
   { limit: true, order: ['ascending', 'descending'], pageSize: true, onInvalid: true },
   { instead: { ...insteadOfRange, ...insteadInTx }, callback: 'Loop over it with `for await`.' },
@@ -44,14 +54,15 @@ export class TxValues<Input = unknown, Output = Input> {
   }
 
   /** Sets a value. If you do not await it, an `invalid-value` fails the transaction. */
-  put(key: string, value: Input, options: TxPutOptions = {}): Promise<void> {
-    txOptions.put.check('values.put', options, arguments[3]);
+  put(key: string, value: Input, options: TxValuePutOptions = {}): Promise<void> {
+    putOptions.check('values.put', options, arguments[3]);
     const whole = this.#whole(key);
-    const readings = readingsOf.get(this.#attempt);
+    const { asInput, ...rest } = { ...options };
+    const readings = asInput === true ? undefined : readingsOf.get(this.#attempt);
     const reading = (isBranch(value) ? readings?.get(value) : undefined) ?? readings?.get(whole);
     const encode = async (): Promise<Uint8Array> =>
       toBytes((await this.#codec.encode(whole, value, reading)).text);
-    return this.#attempt.putLater(toBytes(whole), encode, options);
+    return this.#attempt.putLater(toBytes(whole), encode, rest);
   }
 
   /** Deletes a key, if it exists. */

@@ -53,6 +53,8 @@ export type ValueWatchOptions = Omit<WatchOptions, 'previous' | 'progress'>;
 export type UpdateOptions = CallOptions & {
   /** How often the function may run before the update rejects with `conflict`. Default 100. */
   readonly attemptsMax?: number;
+  /** Says that the function returns the schema's input, so that a field is stored even if it equals what was read. Default false. */
+  readonly asInput?: boolean;
 };
 
 /** A change of a key, which is without the prefix. `invalid` is a put of a value that is not valid. */
@@ -104,7 +106,7 @@ const optionsOf = {
     },
   ),
   update: new OptionNames<UpdateOptions>(
-    { attemptsMax: true, ...callNames },
+    { attemptsMax: true, asInput: true, ...callNames },
     {
       spellings: { attemptsMax: ['retries', 'maxRetries', 'maxAttempts'] },
       instead: { ttlSeconds: 'An update keeps the lease of the key: create the key by put with ttlSeconds.' },
@@ -171,7 +173,7 @@ export class Values<Input = unknown, Output = Input> {
    * undefined if the key does not exist. If it throws, nothing is written, and the update rejects with that error.
    *
    * `change` gets the schema's output and returns its input. If the schema would transform an untouched field a second time, the
-   * update rejects with `invalid-value`.
+   * update rejects with `invalid-value`. The option `asInput` turns that check off.
    *
    * If somebody else changes the key meanwhile, `change` runs again, so it should have no other effects. The updates of one
    * client on one key run in the order of their calls, but pass one whose `change` is cancelled or has made another time out.
@@ -197,7 +199,7 @@ export class Values<Input = unknown, Output = Input> {
     const once = async (attempt: Attempt): Promise<Output> => {
       const entry = await attempt.get(bytes);
       const current = await this.#valueOf(entry);
-      const reading = this.#codec.readingOf(entry, current);
+      const reading = options.asInput === true ? undefined : this.#codec.readingOf(entry, current);
       const input = await this.#queues.awaitChange(whole, asProgram(change, current));
       if (input === undefined) {
         const message = `the function that updates ${JSON.stringify(whole)} returned undefined`;
