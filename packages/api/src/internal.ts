@@ -34,6 +34,7 @@ export {
   storeErrors,
   streamErrors,
   toApiError,
+  withUnknownOutcome,
 } from './errors/error-table.ts';
 export { httpStatuses } from './errors/http-statuses.ts';
 export { statusNumbers } from './errors/status-numbers.ts';

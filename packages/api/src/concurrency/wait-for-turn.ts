@@ -1,7 +1,8 @@
 import { thisMember } from '@quorate/kv';
 import type { ResponseHeader } from '@quorate/protocol';
+import { withUnknownOutcome } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
-import type { OwnershipQueue, Ticket } from './ownership-queue.ts';
+import type { OwnershipQueue, TakenTicket } from './ownership-queue.ts';
 import type { WaitingCall } from './waiting-call.ts';
 
 /**
@@ -17,10 +18,11 @@ export async function leaseOrNew(member: Member, lease: bigint, waiting: Waiting
 /**
  * Waits until a ticket is the first in the queue. If waiting fails, it gives up the ticket, because the client does not
  * know the key. When the server stops it keeps the ticket, so that the client can continue to wait at another member.
+ * The outcome is `none` only if the call leaves the queue as it has found it.
  */
 export async function waitForTurn(
   queue: OwnershipQueue,
-  ticket: Ticket,
+  ticket: TakenTicket,
   waiting: WaitingCall,
 ): Promise<ResponseHeader | undefined> {
   try {
@@ -30,7 +32,9 @@ export async function waitForTurn(
     // The user may have lost the permission to delete the key, which would then block everybody behind it.
     const call = { ...waiting.uninterruptibleCall(), author: thisMember };
     // If giving up fails, the ticket ends with its lease. The caller gets the first error.
-    if (!isKept) await queue.leave(ticket, call).catch(() => undefined);
-    throw waiting.failure ?? error;
+    const left = isKept ? null : await queue.leave(ticket, call).catch(() => null);
+    const hasDeletedEarlier = ticket.earlier !== null && left?.succeeded === true;
+    const failure = waiting.failure ?? error;
+    throw left === null || hasDeletedEarlier ? withUnknownOutcome(failure) : failure;
   }
 }

@@ -245,6 +245,12 @@ export function noRoomForAnswer(): ApiError {
   return fromTable({ ...replicaErrors.overloaded, outcome: 'unknown' });
 }
 
+/** The error of a request of which an earlier step may have an effect. It keeps its status and its text. */
+export function withUnknownOutcome(error: unknown): unknown {
+  const known = toApiError(error);
+  return known === null ? error : new ApiError(known.status, known.message, 'unknown', known.cause);
+}
+
 function fromTable(entry: WireError, cause?: unknown): ApiError {
   return new ApiError(entry.status, entry.message, entry.outcome, cause);
 }
