@@ -42,6 +42,8 @@ class Scene {
   commit = 5;
   /** What is at index 6 of the log. */
   term: Term | null = null;
+  /** What is at index 5. */
+  termBefore: Term | null = null;
   configurations = [{ index: toLogIndex(1), configuration: configuration([n1, n2]) }];
 
   turn(): void {
@@ -63,7 +65,7 @@ class Scene {
     const view: MembershipView = {
       status,
       configurations: this.configurations,
-      termAt: (index: LogIndex) => (index === 6 ? this.term : null),
+      termAt: (index: LogIndex) => (index === 6 ? this.term : index === 5 ? this.termBefore : null),
       ask: async () => new Promise((resolve) => this.asked.push(resolve)),
       isActive: () => true,
       isStarted: () => true,
@@ -169,6 +171,32 @@ describe('a change of membership at the leader', () => {
     scene.turn();
     scene.role = 'follower';
     scene.commitAs(4, configuration([n1, n2]));
+    scene.turn();
+    await assert.rejects(done, { code: 'not-leader' });
+  });
+
+  // Raft, figure 8: another member may still have the entry, become the leader, and commit it.
+  test('can still be committed after an uncommitted entry has replaced it', async () => {
+    for (const replacement of [toTerm(4), null]) {
+      const scene = new Scene();
+      const done = scene.changes.begin([add], { deadlineMs: 100 });
+      scene.turn();
+      scene.role = 'follower';
+      scene.termBefore = toTerm(3);
+      scene.term = replacement;
+      scene.turn();
+      scene.commitAs(3, configuration([n1, n2], [n9]));
+      scene.turn();
+      assert.deepEqual((await done).added, [n9]);
+    }
+  });
+
+  test('has no effect when an entry of a later term was committed before it', async () => {
+    const scene = new Scene();
+    const done = scene.changes.begin([add], { deadlineMs: 100 });
+    scene.turn();
+    scene.role = 'follower';
+    scene.termBefore = toTerm(4);
     scene.turn();
     await assert.rejects(done, { code: 'not-leader' });
   });

@@ -336,13 +336,17 @@ function isSucceeded(member: MemberId, before: ClusterView, { configuration }: C
   );
 }
 
-/** Why a proposed change cannot commit any more. Null if its entry is still in the log. */
+/** Why a proposed change cannot commit any more. Null if it still can, or has. */
 function whyNotCommitted(
   { index, term }: Stage & { readonly kind: 'proposed' },
   { status, termAt }: MembershipView,
 ): ReplicaError | null {
   const found = termAt(index);
   if (found === term) {
+    return null;
+  }
+  // Another member may still have the entry and become the leader, until a later term commits one (Raft, figure 8).
+  if (status.commit < index && (termAt(status.commit) ?? term) <= term) {
     return null;
   }
   if (found === null && status.commit >= index) {
