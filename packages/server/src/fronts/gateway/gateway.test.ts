@@ -7,7 +7,7 @@ import { describe, test } from 'node:test';
 import { FairPool, ProposalOrder } from '@quorate/api/internal';
 import { RecordingLogger, SoloMember, type StandInHandler, standInWatch } from '@quorate/api/testing';
 import { kvService, WatchResponse, watchService } from '@quorate/protocol';
-import { ReplicaError } from '@quorate/replica';
+import { ReadTurns, ReplicaError } from '@quorate/replica';
 import { HttpServer } from '../http/http-server.ts';
 import { Listener } from '../../network/listen/listener.ts';
 import { SystemClock } from '../../platform/system-clock.ts';
@@ -70,6 +70,16 @@ describe('a call by JSON', () => {
       `${head(4)},"deleted":"1"}`,
     );
     await assertAnswers(`${url}/range`, { key: 'Zm9v', count_only: true }, `${head(4)}}`);
+  });
+
+  test('has the outcome unknown if too many answers wait to be written', async (context) => {
+    await using frontend = await TestFrontend.open();
+    context.mock.method(ReadTurns.prototype, 'run', async () => {
+      throw new ReplicaError('overloaded', 'too many reads are waiting already');
+    });
+    const { status, headers } = await post(`${frontend.url}/v3/kv/put`, '{"key":"Zm9v"}');
+    assert.deepEqual([status, headers.get('quorate-outcome')], [429, 'unknown']);
+    assert.equal(frontend.member.store.revision, 2);
   });
 
   test('answers for the cluster and the member', async () => {

@@ -7,6 +7,7 @@ import {
   Reservation,
   toApiError,
   WatchPiece,
+  withUnknownOutcome,
   type ProposalOrder,
 } from '@quorate/api/internal';
 import type { MethodDescription } from '@quorate/protocol';
@@ -116,7 +117,9 @@ export class Gateway {
       const turn = { deadlineMs: Infinity, signal, caller };
       await writeAnswer(response, unread, bytes, async () =>
         send(await Promise.all(answers.map(async (each) => this.#turns.run(decodeResponse(each), turn)))),
-      );
+      ).catch((error: unknown) => {
+        throw withUnknownOutcome(error);
+      });
     };
     let isWithinLine = false;
     const writeTurn = isOrderedWrite(request) ? this.#options.order.enter(caller) : undefined;

@@ -4,7 +4,15 @@ import { type ClientHttp2Stream, connect } from 'node:http2';
 import { test } from 'node:test';
 import { FairPool, type ApiMethod } from '@quorate/api/internal';
 import { type ServiceError, status } from '@grpc/grpc-js';
-import { kvService, PutRequest, RangeRequest, RangeStreamResponse } from '@quorate/protocol';
+import {
+  kvService,
+  OperationBatch,
+  OperationMethod,
+  operationsService,
+  PutRequest,
+  RangeRequest,
+  RangeStreamResponse,
+} from '@quorate/protocol';
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
 import { Listener } from '../../network/listen/listener.ts';
@@ -52,6 +60,24 @@ test("a failure carries etcd's status and words, and what is known of its effect
   const lost = await failureOf(frontend.client.kv.put(put('a', '')));
   assert.equal(lost.code, status.UNAVAILABLE);
   assert.deepEqual(lost.metadata.get('quorate-outcome'), ['unknown']);
+});
+
+test('a stream of writes ends with the outcome none only before its first message', async () => {
+  await using frontend = await TestFrontend.open();
+  const request = PutRequest.encode(put('a', '1')).finish();
+  const batch = OperationBatch.create({ operations: [{ id: 1, method: OperationMethod.PUT, request }] });
+  const outcomeAfter = async (last: Buffer): Promise<unknown> => {
+    const stream = frontend.client.openStream(operationsService.methods.execute.path);
+    const failed = once(stream, 'error') as Promise<[ServiceError]>;
+    stream.once('data', () => stream.write(last)).write(Buffer.from(OperationBatch.encode(batch).finish()));
+    return (await failed)[0].metadata.get('quorate-outcome');
+  };
+  // The pipeline refuses the first, and the connection the second.
+  for (const last of [Buffer.of(0xff), Buffer.alloc(4 * 1024 * 1024)])
+    assert.deepEqual(await outcomeAfter(last), ['unknown']);
+  assert.equal(frontend.member.store.revision, 3);
+  frontend.member.isIsolated = true;
+  assert.deepEqual(await outcomeAfter(Buffer.alloc(0)), ['none']);
 });
 
 test('a client that gives up is noticed', async () => {

@@ -9,7 +9,7 @@ import {
   ServerConnection,
 } from '@quorate/grpc/server';
 import { breakOff, httpHandlers } from '@quorate/grpc/internal';
-import type { JoinedMessages } from '@quorate/protocol';
+import { fastWritesService, type JoinedMessages, operationsService } from '@quorate/protocol';
 import type { Clock, Timer } from '@quorate/replica';
 import { carryCertifiedName } from '../../network/tls/certified-name.ts';
 import type { Front } from '../front.ts';
@@ -34,6 +34,10 @@ export type GrpcServerOptions = {
 
 /** How often connections are swept for what takes too long. */
 const sweepIntervalMs = 10_000;
+
+/** The streams that carry writes. The reason for their end says nothing about the messages that they have taken. */
+const writingPaths = new Set([operationsService.methods.execute.path, fastWritesService.methods.record.path]);
+const writesOf = new WeakMap<ServerCall, RequestStream>();
 
 /**
  * Carries the API over gRPC. Only adapts: connections come from outside, and calls go to the methods as bytes.
@@ -80,7 +84,9 @@ export class GrpcServer implements Front, CallHandler {
     if (method === undefined) {
       fail(call, new ApiError('unimplemented', `there is no method ${call.path}`, 'none'));
     } else if (method.kind === 'bidi-stream') {
-      void sendAll(call, method.invoke(new RequestStream(call), call), this.#options.memory);
+      const requests = new RequestStream(call);
+      if (writingPaths.has(call.path)) writesOf.set(call, requests);
+      void sendAll(call, method.invoke(requests, call), this.#options.memory);
     } else {
       call.expectOne();
     }
@@ -144,7 +150,9 @@ async function sendAll(
 }
 
 function fail(call: ServerCall, error: unknown): void {
-  call.end(errorStatus(error instanceof ApiError ? error : translate(error)));
+  const failure = error instanceof ApiError ? error : translate(error);
+  const mayHaveWritten = writesOf.get(call)?.hasBegun === true;
+  call.end(errorStatus(mayHaveWritten ? new ApiError(failure.status, failure.message, 'unknown') : failure));
 }
 
 /** What is wrong with a request before a method sees it, or with the way in which its answer is read. */

@@ -2,6 +2,8 @@ import type { ServerCall } from '@quorate/grpc/server';
 
 /** The requests of a call, as methods take them: those together that have come at the same time. */
 export class RequestStream implements AsyncIterableIterator<readonly Uint8Array[]> {
+  /** Whether the method has taken a request. */
+  hasBegun = false;
   readonly #call: ServerCall;
   #last: Uint8Array[] = [];
 
@@ -17,6 +19,7 @@ export class RequestStream implements AsyncIterableIterator<readonly Uint8Array[
     this.#last.length = 0; // The generators of an idle stream still refer to this list.
     const value = [...(await this.#call.receive())];
     this.#last = value;
+    this.hasBegun ||= value.length > 0;
     return value.length === 0 ? { done: true, value: undefined } : { done: false, value };
   }
 }

@@ -1,4 +1,4 @@
-import { type IncomingCall, toApiError } from '@quorate/api/internal';
+import { type IncomingCall, toApiError, withUnknownOutcome } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
 import type {
   ArithmeticCommand,
@@ -202,7 +202,7 @@ export class CommandExecutor {
     }
     if (reply.style === 'text') return textAnswer(reply, result.text);
     if (reply.isQuiet) return none;
-    const facts = { cas: item?.revision ?? 0, ...(await this.#ttlFor(reply, item, call)) };
+    const facts = { cas: item?.revision ?? 0, ...(await this.#ttlFor(reply, item, call, true)) };
     if (!reply.flags.includes('v')) return [`${metaLine('HD', reply, facts)}${lineEnd}`];
     const { text } = result;
     return [`${metaLine(`VA ${text.length}`, reply, facts)}${lineEnd}${text}${lineEnd}`];
@@ -242,7 +242,7 @@ export class CommandExecutor {
       flags,
       cas,
       isInUse: true,
-      ...(await this.#ttlFor(reply, found, call)),
+      ...(await this.#ttlFor(reply, found, call, typeof seen === 'function')),
     };
     const marks = `${wasClaimed ? ' Z' : ''}${isStale ? ' X' : ''}${isWinner ? ' W' : ''}${lineEnd}`;
     const isKnown = knownCas !== null && knownCas === BigInt(cas);
@@ -283,9 +283,18 @@ export class CommandExecutor {
     return remaining !== null && remaining < seconds ? found.lease : null;
   }
 
-  async #ttlFor({ flags }: MetaReply, item: Item | null, call: IncomingCall): Promise<ItemFacts> {
+  async #ttlFor(
+    { flags }: MetaReply,
+    item: Item | null,
+    call: IncomingCall,
+    followsChange: boolean,
+  ): Promise<ItemFacts> {
     if (item === null || !flags.includes('t')) return {};
-    return { ttl: await this.#items.remainingSeconds(item, call) };
+    try {
+      return { ttl: await this.#items.remainingSeconds(item, call) };
+    } catch (error) {
+      throw followsChange ? withUnknownOutcome(error) : error;
+    }
   }
 
   async #describe(

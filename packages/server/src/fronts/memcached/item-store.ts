@@ -8,6 +8,7 @@ import {
   Reservation,
   type SlowRequests,
   toApiError,
+  withUnknownOutcome,
 } from '@quorate/api/internal';
 import { type KeyRange, type SlicedRead, StoreError, toBytes, toKeyRange } from '@quorate/kv';
 import { ownOperationsVersion } from '@quorate/kv/internal';
@@ -242,14 +243,20 @@ export class ItemStore {
     const rangeEnd = this.#prefixEnd();
     let key = toBytes(this.#prefix);
     await this.#linearize(() => [toKeyRange(key, rangeEnd)], call);
-    for (;;) {
-      const request = { key, rangeEnd, limit: deletionMaxItems, keysOnly: true, serializable: true };
-      const { kvs } = await this.#call(range, RangeRequest.create(request), call);
-      const last = kvs.at(-1);
-      if (last === undefined) return;
-      const next = Buffer.concat([last.key, new Uint8Array(1)]);
-      await this.#call(deleteRange, DeleteRangeRequest.create({ key, rangeEnd: next }), call);
-      key = next;
+    let hasDeleted = false;
+    try {
+      for (;;) {
+        const request = { key, rangeEnd, limit: deletionMaxItems, keysOnly: true, serializable: true };
+        const { kvs } = await this.#call(range, RangeRequest.create(request), call);
+        const last = kvs.at(-1);
+        if (last === undefined) return;
+        const next = Buffer.concat([last.key, new Uint8Array(1)]);
+        await this.#call(deleteRange, DeleteRangeRequest.create({ key, rangeEnd: next }), call);
+        hasDeleted = true;
+        key = next;
+      }
+    } catch (error) {
+      throw hasDeleted ? withUnknownOutcome(error) : error;
     }
   }
 

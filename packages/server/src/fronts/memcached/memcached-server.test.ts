@@ -141,6 +141,28 @@ describe('a client of memcached', () => {
     member.failure = null;
   });
 
+  test('a command that fails after its write says that it may have taken effect', async (context) => {
+    const { member } = cache.frontend;
+    const refusal = 'SERVER_ERROR etcdserver: no leader';
+    const noLeader = async (): Promise<never> =>
+      Promise.reject(new ReplicaError('no-leader', 'there is none'));
+    await client.ask('set a 0 3600 1\r\n1\r\n');
+    context.mock.method(member.leases, 'lifeOf', noLeader);
+    assert.equal(await client.ask('mg a t\r\n'), `${refusal}\r\n`);
+    for (const command of ['ma a t', 'mg a T7200 t'])
+      assert.equal(await client.ask(`${command}\r\n`), `${refusal}; the command may have taken effect\r\n`);
+    assert.equal(await client.ask('get a\r\n'), 'VALUE a 0 1\r\n2\r\nEND\r\n');
+
+    // One item more than a step deletes.
+    await client.ask(Array.from({ length: 1_000 }, (_, key) => `set ${key} 0 0 0 noreply\r\n\r\n`).join(''));
+    const propose = context.mock.method(member, 'propose');
+    propose.mock.mockImplementationOnce(noLeader, 0);
+    propose.mock.mockImplementationOnce(noLeader, 2);
+    assert.equal(await client.ask('flush_all\r\n'), `${refusal}\r\n`);
+    assert.equal(await client.ask('flush_all\r\n'), `${refusal}; the command may have taken effect\r\n`);
+    assert.match(await client.ask('stats\r\n'), /STAT curr_items 1\r\n/);
+  });
+
   test('monitoring finds the usual numbers', async () => {
     await client.ask('stats reset\r\nset a 0 0 1\r\nx\r\nget a b\r\n');
     const stats = await client.ask('stats\r\n');
