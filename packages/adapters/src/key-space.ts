@@ -10,6 +10,7 @@ import {
 import type { NameList } from '@quorate/client/internal';
 import { type Reservation, reserve } from './reservation.ts';
 import { type LeaseClock, SharedLeases } from './shared-leases.ts';
+import { inSteps, type Step } from './steps.ts';
 
 /** The most keys that `clear` deletes in one step, so that other requests need not wait for long. */
 const deletionKeys = 5_000;
@@ -149,14 +150,16 @@ export class KeySpace {
   async putMany(items: readonly Item[]): Promise<void> {
     using reservation = this.reserve(items.map(({ name }) => name));
     const byTtl = Map.groupBy(new Map(items.map((item) => [item.name, item])).values(), ({ ttlMs }) => ttlMs);
-    for (const [ttlMs, group] of byTtl) {
-      for (const part of partsOf(group)) {
-        const entries = part.map(({ name, value }) => [this.#prefix + name, value] as const);
-        const write = async (lease: bigint): Promise<unknown> =>
-          reservation.write(async () => this.#client.putMany(entries, { chunked: true, lease }));
-        await (ttlMs === undefined ? write(0n) : this.#leases.attach(ttlMs, part.length, write));
+    await inSteps(async (step) => {
+      for (const [ttlMs, group] of byTtl) {
+        for (const part of partsOf(group)) {
+          const entries = part.map(({ name, value }) => [this.#prefix + name, value] as const);
+          const write = async (lease: bigint): Promise<unknown> =>
+            step(reservation.write(async () => this.#client.putMany(entries, { chunked: true, lease })));
+          await (ttlMs === undefined ? write(0n) : this.#leases.attach(ttlMs, part.length, write));
+        }
       }
-    }
+    });
   }
 
   async delete(name: string): Promise<void> {
@@ -168,14 +171,16 @@ export class KeySpace {
     using reservation = this.reserve(names);
     const isOneStep = names.length <= transactionOperationsMax;
     const deleted = new Set<string>();
-    for (const part of partsOf([...new Set(names)])) {
-      const deletions = part.map((name) => operation.delete(this.#prefix + name));
-      const results = await reservation.write(async () => this.#commit(deletions), isOneStep);
-      for (const [index, name] of part.entries()) {
-        const result = results[index];
-        if (result?.kind === 'delete' && result.deleted > 0) deleted.add(name);
+    await inSteps(async (step) => {
+      for (const part of partsOf([...new Set(names)])) {
+        const deletions = part.map((name) => operation.delete(this.#prefix + name));
+        const results = await step(reservation.write(async () => this.#commit(deletions), isOneStep));
+        for (const [index, name] of part.entries()) {
+          const result = results[index];
+          if (result?.kind === 'delete' && result.deleted > 0) deleted.add(name);
+        }
       }
-    }
+    });
     return deleted;
   }
 
@@ -208,11 +213,11 @@ export class KeySpace {
    */
   async clear(start = ''): Promise<void> {
     using reservation = this.reserve([], [start]);
-    await this.clearWith(reservation, start);
+    await inSteps(async (step) => this.clearWith(reservation, start, step));
   }
 
   /** Like `clear`, as one step of a larger write. */
-  async clearWith(reservation: Reservation, start: string): Promise<void> {
+  async clearWith(reservation: Reservation, start: string, step: Step): Promise<void> {
     await reservation.reached();
     const to = this.#bounds(start).rangeEnd;
     // Go on behind what is deleted, because a search from the beginning would pass by it.
@@ -223,7 +228,7 @@ export class KeySpace {
         const last = part.slice(-1).map(({ key }) => key);
         const next = Buffer.concat([...last, Uint8Array.of(0)]);
         const range = { from, to: next };
-        await reservation.write(async () => this.#client.deleteRange(range));
+        await step(reservation.write(async () => this.#client.deleteRange(range)));
         from = next;
       }
       more = page.more;

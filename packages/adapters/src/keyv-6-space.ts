@@ -1,6 +1,7 @@
 import type { KeyValue } from '@quorate/client';
 import type { Item, KeySpace } from './key-space.ts';
 import type { Reservation } from './reservation.ts';
+import { inSteps, type Step } from './steps.ts';
 
 /** What Keyv 6 puts between namespace and key for a store that does not know its namespace. */
 const separator = '::';
@@ -59,8 +60,12 @@ export class Keyv6Space {
     using reservation = this.#reserve(keys);
     const namesOf = await this.#naming(keys);
     const named = items.map((item) => ({ ...item, name: this.#start + item.name }));
-    await reservation.write(async () => this.#root.putMany(named));
-    await reservation.write(async () => this.#root.deleteMany(keys.flatMap((key) => namesOf(key).slice(1))));
+    await inSteps(async (step) => {
+      await step(reservation.write(async () => this.#root.putMany(named)));
+      await reservation.write(async () =>
+        this.#root.deleteMany(keys.flatMap((key) => namesOf(key).slice(1))),
+      );
+    });
   }
 
   /** Returns the keys that existed. */
@@ -76,9 +81,11 @@ export class Keyv6Space {
   async clear(): Promise<void> {
     using reservation = this.#root.reserve([], [this.#oldStart, this.#start]);
     await reservation.reached();
-    if (this.#clearedMark === null) await this.#root.clearWith(reservation, this.#oldStart);
-    else await this.#clearOldWithoutNamespace(reservation, this.#clearedMark);
-    await this.#root.clearWith(reservation, this.#start);
+    await inSteps(async (step) => {
+      if (this.#clearedMark === null) await this.#root.clearWith(reservation, this.#oldStart, step);
+      else await this.#clearOldWithoutNamespace(reservation, this.#clearedMark, step);
+      await this.#root.clearWith(reservation, this.#start, step);
+    });
   }
 
   /** Keys and values, as they are at the beginning of the loop. */
@@ -107,18 +114,18 @@ export class Keyv6Space {
     return old.modRevision > entry.modRevision && !this.#isAmbiguous(key) ? old : entry;
   }
 
-  async #clearOldWithoutNamespace(reservation: Reservation, mark: string): Promise<void> {
+  async #clearOldWithoutNamespace(reservation: Reservation, mark: string, step: Step): Promise<void> {
     const names: string[] = [];
     const deleteNames = async (): Promise<unknown> =>
-      reservation.write(async () => this.#root.deleteMany(names.splice(0)));
+      step(reservation.write(async () => this.#root.deleteMany(names.splice(0))));
     let needsMark = false;
     for await (const name of this.#root.names(this.#oldStart)) {
       if (this.#isAmbiguous(name)) needsMark = true;
       else names.push(name);
       if (names.length === namesMax) await deleteNames();
     }
-    await deleteNames();
-    if (needsMark) await this.#root.put({ name: mark, value: '' });
+    if (names.length > 0) await deleteNames();
+    if (needsMark) await step(this.#root.put({ name: mark, value: '' }));
   }
 
   /** Returns a function that gives the name of each of these keys, and its old name if that still counts. */

@@ -5,6 +5,7 @@ import { OptionNames } from '@quorate/client/internal';
 import type { RunCoordinator } from 'node-cron';
 import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
 import { checkPeerVersion } from './peer-version.ts';
+import { inSteps } from './steps.ts';
 
 /**
  * How long a claim remains at least. Processes whose clocks are late, or that wait for a random delay, must still find
@@ -37,13 +38,15 @@ export class QuorateRunCoordinator implements RunCoordinator {
     // The value tells people where the job ran, and this call whether the claim is its own.
     const value = `${hostname()} ${process.pid} ${randomUUID()}`;
     const claim = { name: key, value, ttlMs: Math.max(ttlMs, claimMs) };
-    try {
-      return (await this.#space.putIf(0, claim)) !== null;
-    } catch (error) {
-      if (!(error instanceof QuorateError && error.outcome === 'unknown')) throw error;
-      // The claim may have succeeded. Then nobody else will run the job.
-      if ((await this.#space.putIf(0, claim)) !== null) return true;
-      return (await this.#space.get(key))?.text() === value;
-    }
+    return inSteps(async (step) => {
+      try {
+        return (await step(this.#space.putIf(0, claim))) !== null;
+      } catch (error) {
+        if (!(error instanceof QuorateError && error.outcome === 'unknown')) throw error;
+        // The claim may have succeeded. Then nobody else will run the job.
+        if ((await this.#space.putIf(0, claim)) !== null) return true;
+        return (await this.#space.get(key))?.text() === value;
+      }
+    });
   }
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { toAddedMember } from './administration/cluster.ts';
 import { JobProcesses, schedule, until } from './testing/job-processes.ts';
 
 const noLeader = { kind: 'status', code: 14, details: 'etcdserver: no leader', outcome: 'none' } as const;
@@ -101,4 +102,25 @@ test('a refused release after the function of a lock has the outcome unknown', a
     outcome: 'unknown',
   });
   assert.equal(await client.count({ prefix: 'job/' }), 1);
+});
+
+test('a trigger that cannot withdraw its request has the outcome unknown', async () => {
+  await using processes = await JobProcesses.start();
+  const [client, member] = [processes.add(), processes.cluster.member(0)];
+  await (await schedule(client, () => undefined)).close();
+  const refusal = { code: 'failed-precondition', outcome: 'none' };
+  await assert.rejects(client.jobs.trigger('job', { waitMs: 0 }), refusal);
+  const deleted = Promise.withResolvers<void>();
+  member.faults.push(passes, passes, { kind: 'wait', until: deleted.promise });
+  const triggered = client.jobs.trigger('job', { waitMs: 0 });
+  await until('the run is requested', () => member.faults.length === 0);
+  await client.delete('schedule/job/job');
+  deleted.resolve();
+  await assert.rejects(triggered, { ...refusal, outcome: 'unknown' });
+  assert.notEqual(await client.get('schedule/job/requested'), null);
+});
+
+test('an answer that lacks the added member has the outcome unknown', () => {
+  const answer = { header: undefined, member: undefined, members: [] };
+  assert.throws(() => toAddedMember(answer), { code: 'server-error', outcome: 'unknown' });
 });

@@ -71,7 +71,9 @@ export function toMembers(response: { readonly members: readonly Member[] }): re
 
 export function toAddedMember(response: MemberAddResponse): AddedMember {
   if (response.member === undefined) {
-    throw new QuorateError('server-error', 'the answer does not contain the added member');
+    throw new QuorateError('server-error', 'the answer does not contain the added member', {
+      outcome: 'unknown',
+    });
   }
   return { member: toMember(response.member), members: toMembers(response) };
 }

@@ -131,6 +131,7 @@ export class Jobs {
     const before = await records.read({ signal });
     await this.runNow(name);
     const endMs = clock.nowMs() + waitMs;
+    let mayRemain = false;
     try {
       for (;;) {
         const state = await records.read();
@@ -139,14 +140,19 @@ export class Jobs {
         if (!state.isRequested && state.latestRun?.lease !== before.latestRun?.lease) return state.latestRun;
         const mayWait = clock.nowMs() < endMs && signal?.aborted !== true;
         if (mayWait) await new Promise<void>((resolve) => clock.setTimer(triggerPollMs, resolve));
-        else if (state.definition === null || (await records.withdraw(state))) break;
+        else if (state.definition === null || (await records.withdraw(state))) {
+          // Without the rules it cannot be withdrawn, and a process that writes them again would take it.
+          mayRemain = state.definition === null && state.isRequested;
+          break;
+        }
       }
     } catch (error) {
       throw withUnknownOutcome(error);
     }
-    if (signal?.aborted === true) throw cancelled(signal, 'none');
+    const outcome = mayRemain ? 'unknown' : 'none';
+    if (signal?.aborted === true) throw cancelled(signal, outcome);
     const message = `no process took the job ${name} within ${waitMs} ms, so it was not run: start a process that schedules it`;
-    throw new QuorateError('failed-precondition', message);
+    throw new QuorateError('failed-precondition', message, { outcome });
   }
 
   async #status(name: string): Promise<JobStatus | null> {
