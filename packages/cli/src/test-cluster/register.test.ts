@@ -135,3 +135,68 @@ test('the first value does not come back if the second is registered and closed 
     await cluster.advance(10_000);
     assert.equal(await valueOf(cluster), undefined);
   }));
+
+test('registrations with one value keep the key without a gap until the last is closed, in any order', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client } = cluster;
+    const errors: unknown[] = [];
+    const given = { onError: (error: unknown) => errors.push(error) };
+    // The registrations of an inner list are closed at once.
+    for (const steps of [[[0], [1]], [[2], [1]], [[2], [0]], [[1], [2]], [[2, 1]], [[0, 2]]]) {
+      const handles = [
+        await client.register('app/k', 'a', given),
+        ...(await Promise.all([
+          client.namespace('app/').register('k', 'a', given),
+          client.register('app/k', 'a', given),
+        ])),
+      ];
+      const open = new Set(handles);
+      const before = await client.get('app/k');
+      for (const step of steps) {
+        const closing = step.map((index) => handles[index]!);
+        await Promise.all(closing.map((handle) => handle.close()));
+        for (const handle of closing) open.delete(handle);
+        assert.equal((await client.get('app/k'))?.createRevision, before?.createRevision);
+        assert.deepEqual(
+          handles.map((handle) => handle.isRegistered),
+          handles.map((handle) => open.has(handle)),
+        );
+      }
+      for (const handle of open) await handle.close();
+      assert.deepEqual([await client.get('app/k'), await client.leases(), errors], [null, [], []]);
+    }
+  }));
+
+test('a new value replaces all registrations of the old one, also if the old value follows at once', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client } = cluster;
+    for (const values of [['b'], ['b', 'a']]) {
+      await Promise.all([client.register('k', 'a'), client.register('k', 'a')]);
+      const handles = await Promise.all(values.map((value) => client.register('k', value)));
+      await cluster.advance(1_000);
+      assert.equal(await valueOf(cluster), values.at(-1));
+      await handles.at(-1)?.close();
+      await cluster.advance(3_000);
+      assert.deepEqual([await valueOf(cluster), await client.leases()], [undefined, []]);
+    }
+  }));
+
+test('the key returns if one of two registrations with one value is closed in an outage', () =>
+  withTestCluster(options, async (cluster) => {
+    const first = await register(cluster, 'a');
+    const second = await register(cluster, 'a', first.process);
+    cluster.partition(first.process);
+    await second.handle.close();
+    cluster.heal();
+    await cluster.advance(10_000);
+    assert.deepEqual([first.handle.isRegistered, await valueOf(cluster)], [true, 'a']);
+  }));
+
+test('many registrations with one value begin at once without an error', () =>
+  withTestCluster(options, async (cluster) => {
+    const process = cluster.startProcess('a');
+    const all = await Promise.all(Array.from({ length: 20 }, () => register(cluster, 'a', process)));
+    for (const { handle, codes } of all) assert.deepEqual([handle.isRegistered, codes], [true, []]);
+    await Promise.all(all.map(({ handle }) => handle.close()));
+    assert.deepEqual([await valueOf(cluster), all.flatMap(({ codes }) => codes)], [undefined, []]);
+  }));

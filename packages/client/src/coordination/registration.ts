@@ -29,10 +29,11 @@ const openRegistrations = new WeakMap<Caller, Map<string, KeptRegistration[]>>()
 export type Registration = AsyncDisposable & {
   /** Resolves when the key is in place for the first time. Rejects with `cancelled` if the registration ends before. */
   readonly ready: Promise<void>;
-  /** True while the key is this registration's, as far as this process knows. */
+  /** True while the key is this registration's, or that of another of this client with the same value, as far as this process knows. */
   readonly isRegistered: boolean;
   /**
-   * Deletes the key, unless another process has taken it. Close it before the client, or the key stays for `ttlSeconds`.
+   * Deletes the key, unless another process has taken it, or this client has another open registration with the same value.
+   * Close it before the client, or the key stays for `ttlSeconds`.
    * Idempotent, and never rejects: in an outage the error goes to `onError`, and the key expires.
    */
   close(): Promise<void>;
@@ -42,7 +43,8 @@ export type Registration = AsyncDisposable & {
  * The key's lease says whose it is. A new registration takes the key from any other, once. The other one then waits until the
  * key is gone, so two never fight. Closing revokes only its own leases, so it cannot delete the key of a successor.
  *
- * An earlier registration of the same client does not wait, but is closed. That happens when the key has changed hands, so there is no gap.
+ * An earlier registration of the same client with another value does not wait, but is closed. That happens when the key has changed
+ * hands, so there is no gap. Those with the same value share the key: one that ends moves it to the lease of another.
  */
 export class KeptRegistration implements Registration {
   readonly ready: Promise<void>;
@@ -57,7 +59,8 @@ export class KeptRegistration implements Registration {
   #lostLeases: Lease[] = [];
   /** The generation of `ClusterGuard` in which the key was last in place. A restored key may be a dead process's. */
   #generation: number | null = null;
-  #isInPlace = false;
+  /** The lease with which the key is in place: its own, or that of a registration with which it shares the key. */
+  #keptBy: Lease | null = null;
   /** Whether `ready` has resolved. */
   #isReady = false;
   /** Whether `register` has resolved. One that is refused replaces nothing. */
@@ -112,7 +115,7 @@ export class KeptRegistration implements Registration {
   }
 
   get isRegistered(): boolean {
-    return this.#isInPlace && !this.#supervisor.isOver && (this.#lease?.safeForMs ?? 0) > 0;
+    return !this.#supervisor.isOver && (this.#keptBy?.safeForMs ?? 0) > 0;
   }
 
   async close(): Promise<void> {
@@ -130,6 +133,26 @@ export class KeptRegistration implements Registration {
 
   get #earlier(): readonly KeptRegistration[] {
     return this.#ofSameKey.slice(0, this.#ofSameKey.indexOf(this));
+  }
+
+  #sharesWith(other: KeptRegistration): boolean {
+    return asBuffer(other.#value).equals(this.#value);
+  }
+
+  /** The earlier registrations with another value. */
+  get #outdated(): readonly KeptRegistration[] {
+    return this.#earlier.filter((earlier) => !this.#sharesWith(earlier));
+  }
+
+  get #leases(): readonly Lease[] {
+    return this.#lostLeases.concat(this.#lease ?? []);
+  }
+
+  /** The lease with this id, if it is this registration's or that of one with which it shares the key. */
+  #sharedLease(id: bigint): Lease | null {
+    const hasId = (lease: Lease): boolean => lease.id === id;
+    const owner = this.#ofSameKey.findLast((each) => each.#leases.some(hasId));
+    return owner !== undefined && this.#sharesWith(owner) ? (owner.#leases.find(hasId) ?? null) : null;
   }
 
   /** Whether a later registration of this client has that lease. */
@@ -152,16 +175,16 @@ export class KeptRegistration implements Registration {
   /** Writes the key, unless it is in place or a later registration has it. */
   async #place(): Promise<Placement> {
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
-      const placement = await this.#tryToPlace(await this.#currentLease());
+      const placement = await this.#tryToPlace(await this.#currentLease(), attempt > 1);
       if (placement === null) continue;
-      this.#isInPlace = placement.holder === placement.lease.id;
-      if (this.#isInPlace) {
+      this.#keptBy = this.#sharedLease(placement.holder);
+      if (this.#keptBy !== null) {
         this.#generation = this.#caller.sender.cluster.generation;
         this.#lostLeases = [];
         this.#supervisor.clearProblem();
         this.#becomeReady();
         // `#end` waits for them.
-        for (const earlier of this.#earlier) void earlier.#closeAsReplaced();
+        for (const earlier of this.#outdated) void earlier.#closeAsReplaced();
       } else if (!this.#isOfReplacement(placement.holder)) {
         this.#supervisor.reportProblem(this.#takenByAnother());
       }
@@ -174,12 +197,14 @@ export class KeptRegistration implements Registration {
   }
 
   /** Resolves to null if the key has changed meanwhile, or the lease has ended. */
-  async #tryToPlace(lease: Lease): Promise<Placement | null> {
+  async #tryToPlace(lease: Lease, isRetry: boolean): Promise<Placement | null> {
     const { signal } = this.#supervisor;
     const key = this.#key;
     const { revision, items } = await this.#client.rangePage({ key }, { signal });
     const { lease: holder = 0n, modRevision = 0 } = items[0] ?? {};
     if (holder === lease.id || this.#isOfSuccessor(holder)) return { lease, holder, revision };
+    // Of many that begin at once with one value, only one could win each attempt.
+    if (isRetry && this.#sharedLease(holder)?.lost.aborted === false) return { lease, holder, revision };
     try {
       // The condition keeps a request that arrives late from taking the key of a successor.
       const written = await this.#client
@@ -205,40 +230,67 @@ export class KeptRegistration implements Registration {
     if (this.#lease?.lost.aborted === false) return this.#lease;
     if (this.#lease !== null) this.#lostLeases = [...this.#lostLeases, this.#lease].slice(-lostLeasesMax);
     this.#lease = null;
-    this.#isInPlace = false;
+    this.#keptBy = null;
     const { ttlSeconds, signal } = this.#supervisor;
     this.#lease = await this.#client.grantLease({ ttlSeconds, signal });
     return this.#lease;
   }
 
-  /** Resolves when the key is deleted or gets another lease. Rejects when the lease of this process is lost. */
+  /** Resolves when the key is deleted or changes hands, except among those that share it. Rejects when the lease of this process is lost. */
   async #follow({ lease, holder, revision }: Placement): Promise<void> {
     using link = new LinkedSignal(lease.lost, this.#supervisor.signal);
     const watch = this.#client.watch(this.#key, { startRevision: revision + 1, signal: link.signal });
     try {
-      for await (const { type, entry } of watch) if (type === 'delete' || entry.lease !== holder) return;
+      for await (const { type, entry } of watch) {
+        if (type === 'delete') return;
+        if (entry.lease === (this.#keptBy?.id ?? holder)) continue;
+        this.#keptBy &&= this.#sharedLease(entry.lease);
+        if (this.#keptBy === null) return;
+      }
     } catch (error) {
       // After a compaction or a restore, the next round reads the key again.
       if (!hasMissedChanges(error)) throw lease.lost.aborted ? lease.lost.reason : error;
     } finally {
-      this.#isInPlace = false;
+      this.#keptBy = null;
       await watch.close();
     }
   }
 
   async #end(): Promise<void> {
     this.#ready.reject(this.#supervisor.signal.reason);
-    const leases = this.#lostLeases.concat(this.#lease ?? []);
     // In an outage this one may never have had the key. An earlier value must not come back, unless its `ready` is still pending.
-    const replaced = this.#isAccepted ? this.#earlier.filter((earlier) => earlier.#isReady) : [];
+    const replaced = this.#isAccepted
+      ? this.#outdated.filter((earlier) => this.#isReady || earlier.#isReady)
+      : [];
     const closed = Promise.all(replaced.map(async (earlier) => earlier.#closeAsReplaced()));
     try {
-      await Promise.all(leases.map(async (lease) => lease.revoke()));
+      await this.#handOver();
+      await Promise.all(this.#leases.map(async (lease) => lease.revoke()));
     } finally {
       await closed;
       const others = this.#ofSameKey.filter((each) => each !== this);
       if (others.length > 0) this.#open.set(this.#wholeKey, others);
       else this.#open.delete(this.#wholeKey);
+    }
+  }
+
+  /** Moves the key from this lease to that of an open registration with the same value, so that the revocation leaves no gap. Never rejects. */
+  async #handOver(): Promise<void> {
+    const heir = this.#ofSameKey.findLast(
+      (each) => this.#sharesWith(each) && !each.#supervisor.isOver && each.#lease?.lost.aborted === false,
+    );
+    if (heir === undefined || heir.#lease === null || this.#lease === null) return;
+    // Only the cluster knows who has the key: another handover, to this registration, may be under way.
+    const move = heir.#client
+      .transaction()
+      .if(compare(heir.#key, 'lease', '=', this.#lease.id))
+      .then(operation.put(heir.#key, heir.#value, { lease: heir.#lease.id }));
+    try {
+      await move.commit();
+    } catch (error) {
+      // The heir puts the key back when it is gone. It reports the loss of its own lease itself.
+      const isHeirs = error instanceof QuorateError && error.code === 'lease-not-found';
+      if (!isHeirs && !heir.#caller.isClosed) this.#supervisor.reportOwn(error);
     }
   }
 
