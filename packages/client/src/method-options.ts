@@ -1,5 +1,6 @@
 import { type CallOptions, callNames } from './calls/call-options.ts';
 import { insteadOfPrefix } from './keys/key-range.ts';
+import { writeNames, type WriteOptions } from './keys/held.ts';
 import type { LeaseOptions } from './keys/lease.ts';
 import type { ManyOptions, PutManyOptions } from './keys/many.ts';
 import {
@@ -58,7 +59,7 @@ const lockAdvice = {
 /** The options of the methods of `QuorateClient` that take more than those of every call. */
 export const optionsOf = {
   transact: new OptionNames<TransactOptions>(
-    { held: true, attemptsMax: true, ...callNames },
+    { attemptsMax: true, ...writeNames },
     {
       spellings: {
         attemptsMax: ['retries', 'maxRetries', 'maxAttempts'],
@@ -92,18 +93,18 @@ export const optionsOf = {
     },
   ),
   getMany: new OptionNames<ManyOptions & ReadOptions>({ ...readNames, ...callNames, chunked: true }),
-  put: new OptionNames<PutOptions & ExpiringPutOptions & CallOptions>(
-    { ttlSeconds: true, ...putNames, ...callNames },
+  put: new OptionNames<PutOptions & ExpiringPutOptions & WriteOptions>(
+    { ttlSeconds: true, ...putNames, ...writeNames },
     { spellings: { previous: ['GET'] }, instead: insteadOfCondition },
   ),
-  putIfMissing: new OptionNames<PutIfMissingOptions>({ ttlSeconds: true, lease: true, ...callNames }),
-  expire: new OptionNames<CallOptions>(callNames, {
+  putIfMissing: new OptionNames<PutIfMissingOptions>({ ttlSeconds: true, lease: true, ...writeNames }),
+  expire: new OptionNames<WriteOptions>(writeNames, {
     instead: Object.fromEntries(
       ['NX', 'XX', 'GT', 'LT'].map((name) => [name, 'It always replaces the TTL.']),
     ),
   }),
-  increment: new OptionNames<IncrementOptions & CallOptions>({ ...incrementNames, ...callNames }),
-  set: new OptionNames<CallOptions>(callNames, {
+  increment: new OptionNames<IncrementOptions & WriteOptions>({ ...incrementNames, ...writeNames }),
+  set: new OptionNames<WriteOptions>(writeNames, {
     instead: {
       ttlSeconds: 'Use put with ttlSeconds.',
       lease: onlyPut,
@@ -112,7 +113,7 @@ export const optionsOf = {
     },
   }),
   putMany: new OptionNames<PutManyOptions>(
-    { lease: true, chunked: true, ...callNames },
+    { lease: true, chunked: true, ...writeNames },
     {
       instead: {
         ...insteadOfTtl,
@@ -121,9 +122,9 @@ export const optionsOf = {
       },
     },
   ),
-  remove: new OptionNames<CallOptions>(callNames, insteadOfPrefix),
-  delete: new OptionNames<DeleteOptions & CallOptions>({ previous: true, ...callNames }, insteadOfPrefix),
-  deleteRange: new OptionNames<DeleteOptions & CallOptions>({ previous: true, ...callNames }),
+  remove: new OptionNames<WriteOptions>(writeNames, insteadOfPrefix),
+  delete: new OptionNames<DeleteOptions & WriteOptions>({ previous: true, ...writeNames }, insteadOfPrefix),
+  deleteRange: new OptionNames<DeleteOptions & WriteOptions>({ previous: true, ...writeNames }),
   watch: new OptionNames<WatchOptions>(
     {
       startRevision: true,

@@ -9,6 +9,8 @@ import { clientOptions, type QuorateClientOptions, toSettings } from './client-o
 import { ClientParts } from './client-parts.ts';
 import { reportCallers } from './administration/cluster-report.ts';
 import { putExpiring } from './keys/expiring-put.ts';
+import type { WriteOptions } from './keys/held.ts';
+import { deleteIfHeld, putIfHeld } from './keys/held-writes.ts';
 import { increment } from './keys/increment.ts';
 import {
   committerOf,
@@ -145,11 +147,12 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   put(
     key: Bytes,
     value: Bytes,
-    options: PutOptions & ExpiringPutOptions & CallOptions = {},
+    options: PutOptions & ExpiringPutOptions & WriteOptions = {},
   ): Promise<PutResult> {
     // Not async: see `Caller.callFor`.
     try {
       optionsOf.put.check('put', options, arguments[3]);
+      if (options.held) return putIfHeld(this.#caller, key, value, options, options);
       if (isGiven(options.ttlSeconds))
         return putExpiring(this.#caller, key, value, options.ttlSeconds, options);
       return this.#parts.puts.put(toPutRequest(key, value, options), options);
@@ -160,12 +163,13 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
 
   /**
    * Sets the value of a key, and tells nothing about it. In a cluster with the replication mode `nilext` this takes one
-   * round trip to the members instead of two, while the client measures that this is quicker; otherwise it is like `put`.
+   * round trip to the members instead of two, while the client measures that this is quicker. Otherwise, and with `held`, it is like `put`.
    */
-  set(key: Bytes, value: Bytes, options: CallOptions = {}): Promise<void> {
+  set(key: Bytes, value: Bytes, options: WriteOptions = {}): Promise<void> {
     // Not async: see `Caller.callFor`.
     try {
       optionsOf.set.check('set', options, arguments[3]);
+      if (options.held) return putIfHeld(this.#caller, key, value, {}, options).then(() => undefined);
       return this.#parts.fastWriter.write({ $case: 'put', put: toPutRequest(key, value, {}) }, options);
     } catch (error) {
       return rejected(error);
@@ -185,7 +189,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   }
 
   /** Replaces the TTL or lease of a key; Infinity removes it. Watches see a put. False if the key does not exist. */
-  async expire(key: Bytes, ttlSeconds: number, options: CallOptions = {}): Promise<boolean> {
+  async expire(key: Bytes, ttlSeconds: number, options: WriteOptions = {}): Promise<boolean> {
     optionsOf.expire.check('expire', options, arguments[3]);
     return changeTtl(this.#caller, key, ttlSeconds, options);
   }
@@ -194,26 +198,27 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
    * Adds `by` to the whole number that a key has as decimal text, once, and resolves to the sum. A missing key counts as 0.
    * Rejects, and changes nothing, with `not-a-number`, `overflow` or `out-of-bounds`. Needs cluster version 3.
    */
-  async increment(key: Bytes, by = 1, options: IncrementOptions & CallOptions = {}): Promise<number> {
+  async increment(key: Bytes, by = 1, options: IncrementOptions & WriteOptions = {}): Promise<number> {
     optionsOf.increment.check('increment', options, arguments[3]);
     return increment(this.#caller, key, by, options);
   }
 
   /** Deletes a key if it exists, and tells nothing about it: see `set`. */
-  async remove(key: Bytes, options: CallOptions = {}): Promise<void> {
+  async remove(key: Bytes, options: WriteOptions = {}): Promise<void> {
     optionsOf.remove.check('remove', options, arguments[2]);
     const deleteRange = toDeleteRequest({ key }, {});
-    await this.#parts.fastWriter.write({ $case: 'deleteRange', deleteRange }, options);
+    if (options.held) await deleteIfHeld(this.#caller, deleteRange, options);
+    else await this.#parts.fastWriter.write({ $case: 'deleteRange', deleteRange }, options);
   }
 
   /** Deletes a key. `deleted` is 0 if it does not exist. */
-  async delete(key: Bytes, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
+  async delete(key: Bytes, options: DeleteOptions & WriteOptions = {}): Promise<DeleteResult> {
     optionsOf.delete.check('delete', options, arguments[2]);
     return deleteKeys(this.#caller, { key }, options);
   }
 
   /** Deletes every key of a range, at one revision. */
-  async deleteRange(range: KeyRange, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
+  async deleteRange(range: KeyRange, options: DeleteOptions & WriteOptions = {}): Promise<DeleteResult> {
     checkRangeCall(optionsOf.deleteRange, 'deleteRange', range, options, arguments[2]);
     return deleteKeys(this.#caller, range, options);
   }
@@ -449,7 +454,8 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
 
   /**
    * Keeps a key present until the result is closed or the process dies, and puts it back after a lost lease, a deletion or a
-   * restore. A second call for the same key replaces the first. See docs/guides/service-discovery.md.
+   * restore. A second call with another value replaces the first. Calls with the same value keep the key until all are closed.
+   * See docs/guides/service-discovery.md.
    *
    * Resolves when the key is in place or the cluster cannot be reached: `ready` waits for the key. Rejects if the cluster refuses
    * it, as with `permission-denied`. Later errors go to `onError`.

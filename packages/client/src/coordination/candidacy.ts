@@ -22,7 +22,7 @@ export type LeaderTerm = {
   readonly signal: AbortSignal;
   /** A number that is greater for each new term. A resource that has seen a greater one must refuse this leader. */
   readonly fencingToken: number;
-  /** A condition for `transact(fn, { held })` and `transaction().if(held)`: true while this term lasts. */
+  /** True while this term lasts. Give it to a write as the option `held`, or to `transaction().if`. */
   readonly held: Comparison;
 };
 

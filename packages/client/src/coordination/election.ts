@@ -3,6 +3,7 @@ import type { Bytes } from '../bytes.ts';
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from '../keys/compare.ts';
+import { type WriteOptions, writeOptions } from '../keys/held.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { isCandidate } from './candidates.ts';
 import { noteOwnership } from './key-guard.ts';
@@ -20,7 +21,7 @@ export type Leader = {
 
 /**
  * Leadership of an election. As with `Lock`, a leader that was paused may not know yet that another one leads: pass
- * `fencingToken` to the resources that it changes, or `held` to transactions.
+ * `fencingToken` to the resources that it changes, or `held` to writes.
  */
 export class Leadership implements AsyncDisposable {
   readonly #ownership: Ownership;
@@ -40,7 +41,7 @@ export class Leadership implements AsyncDisposable {
     return this.#ownership.fencingToken;
   }
 
-  /** A condition for `transaction().if(leadership.held)`: true while this leadership lasts. */
+  /** True while this leadership lasts. Give it to a write as the option `held`, or to `transaction().if`. */
   get held(): Comparison {
     return this.#ownership.held;
   }
@@ -51,8 +52,8 @@ export class Leadership implements AsyncDisposable {
   }
 
   /** Replaces the leader's value. Rejects with `not-owner` if the leadership is lost. */
-  async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
-    callOptions.check('leadership.proclaim', options, arguments[2]);
+  async proclaim(value: Bytes, options: WriteOptions = {}): Promise<void> {
+    writeOptions.check('leadership.proclaim', options, arguments[2]);
     await this.#ownership.setValue(value, options);
   }
 

@@ -27,7 +27,7 @@ export async function tryLock(
 
 /**
  * A lock that this process holds. Nobody else holds it while its key exists. But a process that was paused may not know
- * yet that it has lost the lock: pass `fencingToken` to the resource that the lock protects, or `held` to transactions.
+ * yet that it has lost the lock: pass `fencingToken` to the resource that the lock protects, or `held` to writes.
  * See docs/guides/locks.md.
  */
 export class Lock implements AsyncDisposable {
@@ -49,7 +49,7 @@ export class Lock implements AsyncDisposable {
     return this.#ownership.fencingToken;
   }
 
-  /** A condition for `transaction().if(lock.held)`: true while the lock is held. */
+  /** True while the lock is held. Give it to a write as the option `held`, or to `transaction().if`. */
   get held(): Comparison {
     return this.#ownership.held;
   }

@@ -4,6 +4,7 @@ import type { Caller } from '../calls/caller.ts';
 import { integer } from '../client-options.ts';
 import type { Clock } from '../clock.ts';
 import { compare, type Comparison, missing } from '../keys/compare.ts';
+import type { WriteOptions } from '../keys/held.ts';
 import type { KeyRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import type { Lease, LeaseOptions } from '../keys/lease.ts';
@@ -283,7 +284,7 @@ export class Ownership {
   }
 
   /** Replaces the value of the key. Rejects with `not-owner` if the key was deleted. */
-  async setValue(value: Bytes, options: CallOptions): Promise<void> {
+  async setValue(value: Bytes, options: WriteOptions): Promise<void> {
     const put = operation.put(this.key, value, { lease: this.lease.id });
     const { succeeded } = await this.#client.transaction().if(this.held).then(put).commit(options);
     if (!succeeded) throw lostOwnership();
@@ -295,7 +296,8 @@ export class Ownership {
    */
   async giveUp(options: CallOptions): Promise<void> {
     try {
-      await this.#leave(options);
+      // Giving up twice is no error, even if the program's options have this `held`.
+      await this.#leave(toCallOptions(options));
     } catch (error) {
       if (!mayPass(error)) throw error;
       this.#leaving ??= inBackground('lock', () => this.#keepLeaving().finally(this.#endTurn));

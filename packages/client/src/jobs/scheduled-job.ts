@@ -26,7 +26,7 @@ export type JobRun = {
   readonly attempt: number;
   /** A number that is greater for each new run of the job. A resource that has seen a greater one must refuse this run. */
   readonly fencingToken: number;
-  /** A condition for `transaction().if(run.held)`: true while the run lasts. */
+  /** True while the run lasts. Give it to a write as the option `held`, or to `transaction().if`. */
   readonly held: Comparison;
   /**
    * Aborted when the job or the client is closed, or when another process may be about to repeat the run. Stop then.

@@ -1,7 +1,7 @@
 import { kvService, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
 import type { Bytes } from '../bytes.ts';
-import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import { sendIfHeld, type WriteOptions } from './held.ts';
 import { type IncrementOptions, toIncrementRequest } from './operation.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { lacksOwnOperations } from '../transport/own-operations.ts';
@@ -11,7 +11,7 @@ export function increment(
   caller: Caller,
   key: Bytes,
   by: number,
-  options: IncrementOptions & CallOptions,
+  options: IncrementOptions & WriteOptions,
 ): Promise<number> {
   const requestIncrement = toIncrementRequest(key, by, options);
   const request: TxnRequest = {
@@ -19,6 +19,8 @@ export function increment(
     success: [{ request: { $case: 'requestIncrement', requestIncrement } }],
     failure: [],
   };
+  if (options.held)
+    return sendIfHeld(caller, request, options.held, options).then(toNumber, rejectAsUnsupported);
   const call = { method: kvService.methods.txn, request, kind: 'session-write', to: 'leader' } as const;
   return caller.callFor(call, options, toNumber).catch(rejectAsUnsupported);
 }

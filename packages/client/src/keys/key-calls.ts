@@ -4,6 +4,8 @@ import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { missing } from './compare.ts';
+import { toWriteOptions, type WriteOptions } from './held.ts';
+import { deleteIfHeld } from './held-writes.ts';
 import { putMany, type PutManyOptions } from './many.ts';
 import type { KeyRange } from './key-range.ts';
 import {
@@ -54,9 +56,10 @@ export function readRange(
 export function deleteKeys(
   caller: Caller,
   range: KeyRange,
-  options: DeleteOptions & CallOptions,
+  options: DeleteOptions & WriteOptions,
 ): Promise<DeleteResult> {
   const request = toDeleteRequest(range, options);
+  if (options.held) return deleteIfHeld(caller, request, options);
   const method = kvService.methods.deleteRange;
   return caller.callFor({ method, request, kind: 'session-write', to: 'leader' }, options, toDeleteResult);
 }
@@ -73,7 +76,7 @@ export async function putIfMissing(
     ...(ttlSeconds !== undefined && { ttlSeconds }),
     ...(lease !== undefined && { lease }),
   });
-  return (await new Transaction(caller).if(missing(key)).then(put).commit(toCallOptions(options))).succeeded;
+  return (await new Transaction(caller).if(missing(key)).then(put).commit(toWriteOptions(options))).succeeded;
 }
 
 /** Like `putMany`. Later writes to the keys wait for all its requests. */
@@ -82,7 +85,7 @@ export async function putManyInOrder(
   entries: Iterable<readonly [Bytes, Bytes]>,
   options: PutManyOptions,
 ): Promise<{ revision: number }> {
-  const commit = committerOf({ transaction: () => new Transaction(caller) });
+  const commit = committerOf({ transaction: () => new Transaction(caller) }, toWriteOptions);
   if (options.chunked !== true) return putMany(commit, entries, options);
   const list = [...entries];
   using reservation = new Reservation(
@@ -92,13 +95,14 @@ export async function putManyInOrder(
   return await putMany((...call) => reservation.write(() => commit(...call)), list, options);
 }
 
-/** A function that commits operations in a transaction without conditions. */
-export function committerOf(client: {
-  transaction(): Transaction;
-}): (operations: readonly Operation[], options: CallOptions) => Promise<TransactionResult> {
+/** A function that commits operations in a transaction without conditions, with the options that `pick` leaves. */
+export function committerOf(
+  client: { transaction(): Transaction },
+  pick = toCallOptions,
+): (operations: readonly Operation[], options: CallOptions) => Promise<TransactionResult> {
   return (operations, options) =>
     client
       .transaction()
       .then(...operations)
-      .commit(toCallOptions(options));
+      .commit(pick(options));
 }

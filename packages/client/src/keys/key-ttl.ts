@@ -1,11 +1,12 @@
 import { leaseService, type RequestOp } from '@quorate/protocol/internal';
 import type { Bytes } from '../bytes.ts';
-import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
+import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { timeLimitOf } from '../calls/prepared-call.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { compare, exists } from './compare.ts';
+import { toWriteOptions, type WriteOptions } from './held.ts';
 import { readPage } from './key-calls.ts';
 import type { KeyValue } from './key-value.ts';
 import { createLease, readLeaseStatus } from './lease-calls.ts';
@@ -41,11 +42,11 @@ export async function changeTtl(
   caller: Caller,
   key: Bytes,
   ttlSeconds: number,
-  options: CallOptions,
+  options: WriteOptions,
 ): Promise<boolean> {
   if (ttlSeconds === Infinity) return putIfExists(caller, key, keepingValue(key, 0n), options);
   const requestPutWithTtl = { ...toExpiringPut(key, '', ttlSeconds, {}), ignoreValue: true };
-  const inOneWrite = (limit: CallOptions): Promise<boolean> =>
+  const inOneWrite = (limit: WriteOptions): Promise<boolean> =>
     putIfExists(caller, key, { $case: 'requestPutWithTtl', requestPutWithTtl }, limit);
   // A cluster that checks the order has version 5, and so can grant a lease and keep the value in one write.
   if (caller.sender.order.isChecked) return inOneWrite(options);
@@ -54,10 +55,12 @@ export async function changeTtl(
   using reservation = new Reservation(caller, [key]);
   await reservation.reached(remaining());
   const [entry] = (await readPage(caller, { key }, remaining())).items;
-  if (entry === undefined) return false;
+  // Only a write finds out whether `held` is lost.
+  if (entry === undefined && !options.held) return false;
   // The first answer tells a new client the version.
   if (caller.sender.order.isChecked) return await reservation.write(() => inOneWrite(remaining()), true);
   const isPut =
+    entry !== undefined &&
     entry.value.length <= resentMaxBytes &&
     (await reservation.write(() => putAgain(caller, entry, ttlSeconds, remaining())));
   return isPut || (await moveToNewLease(caller, reservation, key, ttlSeconds, remaining));
@@ -71,7 +74,7 @@ async function putAgain(
   caller: Caller,
   { key, value, modRevision }: KeyValue,
   ttlSeconds: number,
-  options: CallOptions,
+  options: WriteOptions,
 ): Promise<boolean> {
   const transaction = new Transaction(caller)
     .if(compare(key, 'modRevision', '=', modRevision))
@@ -92,10 +95,10 @@ async function putIfExists(
   caller: Caller,
   key: Bytes,
   request: RequestOp['request'],
-  options: CallOptions,
+  options: WriteOptions,
 ): Promise<boolean> {
   const transaction = new Transaction(caller).if(exists(key)).then({ wire: { request }, isRead: false });
-  return (await transaction.commit(toCallOptions(options))).succeeded;
+  return (await transaction.commit(toWriteOptions(options))).succeeded;
 }
 
 /** Grants the lease with a request of its own. Such a lease stays for a while after the key has left it. */
@@ -104,7 +107,7 @@ async function moveToNewLease(
   reservation: Reservation,
   key: Bytes,
   ttlSeconds: number,
-  remaining: () => CallOptions,
+  remaining: () => WriteOptions,
 ): Promise<boolean> {
   const attach = (lease: bigint): Promise<boolean> =>
     reservation.write(() => putIfExists(caller, key, keepingValue(key, lease), remaining()));
@@ -119,7 +122,11 @@ async function moveToNewLease(
       // A short lease can end during a failover.
       if (error instanceof QuorateError && error.code === 'lease-not-found') continue;
       // With another outcome the key may have the lease, and a revocation would delete it.
-      if (error instanceof QuorateError && error.code === 'permission-denied' && error.outcome === 'none')
+      if (
+        error instanceof QuorateError &&
+        ['permission-denied', 'not-owner'].includes(error.code) &&
+        error.outcome === 'none'
+      )
         await discard(id);
       throw error;
     }
@@ -129,10 +136,11 @@ async function moveToNewLease(
 }
 
 /** Returns a function that makes the options for each of several requests, which share one time limit. */
-function sharedLimit({ settings }: Caller, options: CallOptions): () => CallOptions {
+function sharedLimit({ settings }: Caller, options: WriteOptions): () => WriteOptions {
   const { deadlineMs } = timeLimitOf(options, settings);
   return () => ({
     timeoutMs: Math.max(1, Math.ceil(deadlineMs - settings.clock.nowMs())),
     signal: options.signal,
+    held: options.held,
   });
 }

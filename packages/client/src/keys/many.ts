@@ -1,5 +1,6 @@
 import { type Bytes, toBytes } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
+import type { WriteOptions } from './held.ts';
 import type { KeyValue } from './key-value.ts';
 import { type Operation, operation } from './operation.ts';
 import { QuorateError } from '../quorate-error.ts';
@@ -24,10 +25,11 @@ export type ManyOptions = CallOptions & {
   readonly chunked?: boolean;
 };
 
-export type PutManyOptions = ManyOptions & {
-  /** Attach the keys to this lease. Default 0n, which means no lease. */
-  readonly lease?: bigint;
-};
+export type PutManyOptions = ManyOptions &
+  WriteOptions & {
+    /** Attach the keys to this lease. Default 0n, which means no lease. */
+    readonly lease?: bigint;
+  };
 
 /** Commits operations as one transaction. */
 export type Commit = (operations: readonly Operation[], options: CallOptions) => Promise<TransactionResult>;

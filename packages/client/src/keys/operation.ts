@@ -10,9 +10,9 @@ import {
   type TxnRequest,
 } from '@quorate/protocol/internal';
 import { type Bytes, toBytes } from '../bytes.ts';
-import type { CallOptions } from '../calls/call-options.ts';
 import { integer } from '../client-options.ts';
 import type { Comparison } from './compare.ts';
+import { lacksResult, type WriteOptions } from './held.ts';
 import { checkRangeCall, insteadOfPrefix, type KeyRange, toWireRange } from './key-range.ts';
 import { KeyValue } from './key-value.ts';
 import { isGiven, type NameList, OptionNames } from '../options/option-names.ts';
@@ -47,7 +47,7 @@ export type ExpiringPutOptions = {
   readonly ttlSeconds?: number;
 };
 
-export type PutIfMissingOptions = Pick<PutOptions, 'lease'> & ExpiringPutOptions & CallOptions;
+export type PutIfMissingOptions = Pick<PutOptions, 'lease'> & ExpiringPutOptions & WriteOptions;
 
 export type PutResult = {
   /** The revision of the put. */
@@ -132,16 +132,18 @@ export const insteadOfCondition = Object.fromEntries(
   ]),
 );
 
+const notes = { held: 'Give it to commit.' };
+
 const optionsOf = {
   put: new OptionNames<PutOptions & ExpiringPutOptions>(
     { ttlSeconds: true, ...putNames },
-    { instead: insteadOfCondition },
+    { instead: insteadOfCondition, notes },
   ),
-  increment: new OptionNames<IncrementOptions>(incrementNames),
+  increment: new OptionNames<IncrementOptions>(incrementNames, { notes }),
   get: new OptionNames<PageOptions>(pageNames, insteadOfPrefix),
   range: new OptionNames<PageOptions>(pageNames, pageAdvice),
-  delete: new OptionNames<DeleteOptions>({ previous: true }, insteadOfPrefix),
-  deleteRange: new OptionNames<DeleteOptions>({ previous: true }),
+  delete: new OptionNames<DeleteOptions>({ previous: true }, { ...insteadOfPrefix, notes }),
+  deleteRange: new OptionNames<DeleteOptions>({ previous: true }, { notes }),
   transaction: new OptionNames<TransactionParts>(
     { conditions: true, success: true, failure: true },
     { spellings: { conditions: ['if', 'compare', 'when'], success: ['then'], failure: ['else'] } },
@@ -298,8 +300,6 @@ export function toOperationResult(wire: ResponseOp): OperationResult {
       return { kind: 'transaction', succeeded, results: responses.map(toOperationResult) };
     }
     case undefined:
-      throw new QuorateError('server-error', 'the answer lacks the result of an operation', {
-        outcome: 'unknown',
-      });
+      throw lacksResult();
   }
 }

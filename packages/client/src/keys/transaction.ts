@@ -1,10 +1,18 @@
 import { kvService, type RequestOp, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
-import { type CallOptions, callOptions } from '../calls/call-options.ts';
+import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { UnaryCall } from '../calls/prepared-call.ts';
 import type { Comparison } from './compare.ts';
+import { notOwner, sendIfHeld, type WriteOptions, writeOptions } from './held.ts';
 import { rejectAsUnsupported } from './increment.ts';
-import { type Operation, type OperationResult, toOperationResult, toTxnRequest } from './operation.ts';
+import { fromWireRange } from './key-range.ts';
+import {
+  type Operation,
+  operation,
+  type OperationResult,
+  toOperationResult,
+  toTxnRequest,
+} from './operation.ts';
 import { addRefusedKey } from './refused-operation.ts';
 import { describeType, QuorateError } from '../quorate-error.ts';
 import { has, isOwn } from '../transport/own-operations.ts';
@@ -69,27 +77,50 @@ export class Transaction {
   /**
    * Runs the transaction. If it only reads, it is retried like any read. Otherwise it is a write, and rejects with
    * `unknown-outcome` if no answer comes. Also rejects with `too-many-operations` and `duplicate-key`.
+   *
+   * If `held` is lost, it runs neither list, and rejects with `not-owner`. With `held` and conditions, each limit of 128 is 127.
    */
-  async commit(options: CallOptions = {}): Promise<TransactionResult> {
-    callOptions.check('commit', options, arguments[1]);
+  async commit(options: WriteOptions = {}): Promise<TransactionResult> {
+    writeOptions.check('commit', options, arguments[1]);
     const { request, isRead } = toTxnRequest(this.#parts);
-    return sendTransaction(this.#caller, { request, kind: isRead ? 'read' : 'session-write' }, options);
+    const { held } = options;
+    if (!isRead) return sendTransaction(this.#caller, { request, kind: 'session-write' }, options, held);
+    const result = sendTransaction(this.#caller, { request, kind: 'read' }, options);
+    return held ? result.then((read) => checkHeld(this.#caller, held, options).then(() => read)) : result;
   }
 }
 
+/** `held` is for a write that names no timeline: see `sendIfHeld`. */
 export function sendTransaction(
   caller: Caller,
   call: Pick<UnaryCall<TxnRequest, TxnResponse>, 'request' | 'kind' | 'readIn'>,
   options: CallOptions,
+  held?: Comparison,
 ): Promise<TransactionResult> {
   const { request } = call;
-  const answered = caller.call({ ...call, method: kvService.methods.txn, to: 'leader' }, options);
+  const answered = held
+    ? sendIfHeld(caller, request, held, options)
+    : caller.call({ ...call, method: kvService.methods.txn, to: 'leader' }, options);
   return answered.then(toTransactionResult, (error: unknown) => {
     addRefusedKey(error, request);
     // A put that keeps its lease is the only other reason for `key-not-found`.
     if (has(request, isOwn) && !has(request, keepsLease)) rejectAsUnsupported(error);
     throw error;
   });
+}
+
+/** Whether a comparison is true now. */
+export async function holds(caller: Caller, comparison: Comparison, call: CallOptions): Promise<boolean> {
+  // A transaction without a read would be answered from a member's own state.
+  const read = operation.range(fromWireRange(comparison.wire), { countOnly: true });
+  const { request } = toTxnRequest({ conditions: [comparison], success: [read] });
+  return (await sendTransaction(caller, { request, kind: 'read' }, call)).succeeded;
+}
+
+/** For a transaction that has written nothing. Rejects with `not-owner` if `held` is lost. */
+export async function checkHeld(caller: Caller, held: Comparison, call: CallOptions): Promise<void> {
+  // The lock may be outside the namespace.
+  if (!(await holds(caller.root, caller.pin(held), call))) throw notOwner('the transaction');
 }
 
 export function toTransactionResult({ succeeded, header, responses }: TxnResponse): TransactionResult {

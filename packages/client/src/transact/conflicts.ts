@@ -1,20 +1,9 @@
 import { decodeText } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import type { Comparison } from '../keys/compare.ts';
-import { fromWireRange } from '../keys/key-range.ts';
-import { operation, toTxnRequest } from '../keys/operation.ts';
-import { sendTransaction } from '../keys/transaction.ts';
+import { holds } from '../keys/transaction.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { Attempt } from './attempt.ts';
-
-/** Whether a comparison is true now. */
-export async function holds(caller: Caller, comparison: Comparison, call: CallOptions): Promise<boolean> {
-  // A transaction without a read would be answered from a member's own state.
-  const read = operation.range(fromWireRange(comparison.wire), { countOnly: true });
-  const { request } = toTxnRequest({ conditions: [comparison], success: [read] });
-  return (await sendTransaction(caller, { request, kind: 'read' }, call)).succeeded;
-}
 
 /** The error after the last attempt. A failed commit does not say which comparison was false, so this asks for each. */
 export async function conflictOf(

@@ -7,14 +7,15 @@ import { DirectWrites } from '../calls/direct-writes.ts';
 import type { Reservation } from '../calls/reservation.ts';
 import { integer } from '../client-options.ts';
 import type { Comparison } from '../keys/compare.ts';
+import type { WriteOptions } from '../keys/held.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { toTxnRequest } from '../keys/operation.ts';
-import { sendTransaction } from '../keys/transaction.ts';
+import { checkHeld, sendTransaction } from '../keys/transaction.ts';
 import { isGiven } from '../options/option-names.ts';
 import { QuorateError, withSubject } from '../quorate-error.ts';
 import { Attempt } from './attempt.ts';
 import { ClusterTurn, fitsTurn } from './cluster-turn.ts';
-import { conflictOf, holds, ownConflict, updateConflict } from './conflicts.ts';
+import { conflictOf, ownConflict, updateConflict } from './conflicts.ts';
 import { offerHandover, pauseOf, takeHandover } from './handover.ts';
 import { toKeyText } from './key-text.ts';
 import { LocalQueues, type QueueEntry, queueNameOf, slowSuffix } from './local-queues.ts';
@@ -22,9 +23,7 @@ import { type KnownState, SnapshotReader } from './snapshot-reader.ts';
 import type { Write } from './write-set.ts';
 
 /** The options of `transact`. `timeoutMs` applies to each request. */
-export type TransactOptions = CallOptions & {
-  /** The `held` of a lock or a leadership. If that is lost, nothing is written, and the call rejects with `not-owner`. */
-  readonly held?: Comparison;
+export type TransactOptions = WriteOptions & {
   /** How often the function may run before the call rejects with `conflict`. Default 100. */
   readonly attemptsMax?: number;
 };
@@ -59,11 +58,6 @@ export class TransactionRun {
   /** Throws `invalid-argument`. */
   constructor(caller: Caller, options: TransactOptions, update: Update | null = null) {
     const { held } = options;
-    if (isGiven(held) && held.wire === undefined)
-      throw new QuorateError(
-        'invalid-argument',
-        'transact: held must be the `held` of a lock or a leadership',
-      );
     this.#caller = caller;
     this.#call = toCallOptions(options);
     this.#guards = isGiven(held) ? [caller.pin(held)] : [];
@@ -242,13 +236,7 @@ export class TransactionRun {
 
   async #checkGuards(): Promise<void> {
     const [held] = this.#guards;
-    if (held === undefined) return;
-    // It has a whole key.
-    if (await holds(this.#caller.root, held, this.#call)) return;
-    throw new QuorateError(
-      'not-owner',
-      'the transaction had no effect, because its lock or leadership is lost',
-    );
+    if (held !== undefined) await checkHeld(this.#caller, held, this.#call);
   }
 }
 

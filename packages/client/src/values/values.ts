@@ -1,9 +1,10 @@
 import { Buffer } from 'node:buffer';
 import { type Bytes, toBytes } from '../bytes.ts';
-import { type CallOptions, callNames, callOptions, toCallOptions } from '../calls/call-options.ts';
+import { type CallOptions, callNames, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { isLockAmongValues } from '../coordination/candidates.ts';
+import { writeNames, type WriteOptions, writeOptions } from '../keys/held.ts';
 import { fromWireRange, type KeyRange, nextKey, toWireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import {
@@ -35,11 +36,11 @@ import { withJson } from '../with-json.ts';
 type ValuesClient = MirrorClient & {
   get(key: Bytes, options: ReadOptions & CallOptions): Promise<KeyValue | null>;
   put(key: Bytes, value: Bytes, options: ValuePutOptions): Promise<PutResult>;
-  delete(key: Bytes, options: CallOptions): Promise<DeleteResult>;
+  delete(key: Bytes, options: WriteOptions): Promise<DeleteResult>;
   range(range: KeyRange, options: RangeOptions): AsyncIterableIterator<KeyValue>;
 };
 
-export type ValuePutOptions = Omit<PutOptions, 'previous'> & ExpiringPutOptions & CallOptions;
+export type ValuePutOptions = Omit<PutOptions, 'previous'> & ExpiringPutOptions & WriteOptions;
 
 export type ValueListOptions = Omit<RangeOptions, 'keysOnly'> & {
   /** The cursor: the list continues behind this key, in its order. Give the `key` of the last entry, which need not exist any more. */
@@ -50,7 +51,7 @@ export type ValueListOptions = Omit<RangeOptions, 'keysOnly'> & {
 
 export type ValueWatchOptions = Omit<WatchOptions, 'previous' | 'progress'>;
 
-export type UpdateOptions = CallOptions & {
+export type UpdateOptions = WriteOptions & {
   /** How often the function may run before the update rejects with `conflict`. Default 100. */
   readonly attemptsMax?: number;
   /** Says that the function returns the schema's input, so that a field is stored even if it equals what was read. Default false. */
@@ -79,7 +80,7 @@ export type ValueWatch<Value> = AsyncIterableIterator<ValueEvent<Value>> &
 const optionsOf = {
   get: new OptionNames<ReadOptions & CallOptions>({ ...readNames, ...callNames }),
   put: new OptionNames<ValuePutOptions>(
-    { ttlSeconds: true, lease: true, keepLease: true, ...callNames },
+    { ttlSeconds: true, lease: true, keepLease: true, ...writeNames },
     { instead: { ...insteadOfCondition, previous: 'Use update, whose function gets the previous value.' } },
   ),
   list: new OptionNames<ValueListOptions>(
@@ -106,7 +107,7 @@ const optionsOf = {
     },
   ),
   update: new OptionNames<UpdateOptions>(
-    { attemptsMax: true, asInput: true, ...callNames },
+    { attemptsMax: true, asInput: true, ...writeNames },
     {
       spellings: { attemptsMax: ['retries', 'maxRetries', 'maxAttempts'] },
       instead: { ttlSeconds: 'An update keeps the lease of the key: create the key by put with ttlSeconds.' },
@@ -163,8 +164,8 @@ export class Values<Input = unknown, Output = Input> {
   }
 
   /** Deletes a key, also one whose value is not valid. Resolves to false if it did not exist. */
-  async delete(key: string, options: CallOptions = {}): Promise<boolean> {
-    callOptions.check('values.delete', options, arguments[2]);
+  async delete(key: string, options: WriteOptions = {}): Promise<boolean> {
+    writeOptions.check('values.delete', options, arguments[2]);
     return (await this.#client.delete(this.#whole(key), options)).deleted > 0;
   }
 
@@ -213,7 +214,7 @@ export class Values<Input = unknown, Output = Input> {
     return this.#queues.run(whole, call, (reservation, entry) =>
       new TransactionRun(
         this.#caller,
-        { ...call, attemptsMax },
+        { ...call, attemptsMax, held: options.held },
         { key: whole, reservation, entry, read },
       ).run(once),
     );

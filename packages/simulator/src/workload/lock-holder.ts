@@ -149,8 +149,10 @@ export class LockHolder {
 
   async #write(holder: Lock | Leadership, value: string): Promise<void> {
     const { name, client } = this.#program;
-    const write = client.transaction().if(holder.held).then(operation.put(guardedKey, value));
-    const { succeeded: isAccepted, revision } = await write.commit();
+    const answer = await outcomeOf(client.put(guardedKey, value, { held: holder.held }));
+    const isAccepted = !(answer instanceof QuorateError);
+    if (!isAccepted && answer.code !== 'not-owner') throw answer;
+    const revision = isAccepted ? answer.revision : 0;
     this.#records.acts.push({ client: name, token: holder.fencingToken, value, isAccepted, revision });
   }
 

@@ -1,0 +1,71 @@
+/** The option `held`: a write becomes a transaction whose condition is the ownership of a lock or a leadership. */
+import { kvService, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
+import { type CallOptions, callNames } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
+import { type NameList, OptionNames } from '../options/option-names.ts';
+import { QuorateError } from '../quorate-error.ts';
+import type { Comparison } from './compare.ts';
+
+/** The options of every call that writes keys. */
+export type WriteOptions = CallOptions & {
+  /** The `held` of a lock, a leadership or a job's run. If that is lost, nothing is written, and the call rejects with `not-owner`. */
+  readonly held?: Comparison | undefined;
+};
+
+export const writeNames: NameList<WriteOptions> = {
+  held: {
+    findNestedProblem: (where, path, value) =>
+      (value as Partial<Comparison>).wire === undefined
+        ? `${where}: ${path} must be the \`held\` of a lock or a leadership`
+        : null,
+  },
+  ...callNames,
+};
+
+/** The options of a write that has none of its own. */
+export const writeOptions = new OptionNames<WriteOptions>(writeNames);
+
+/** Like `toCallOptions`, for a write. */
+export function toWriteOptions({ timeoutMs, signal, held }: WriteOptions): WriteOptions {
+  return { ...(timeoutMs === undefined ? {} : { timeoutMs }), signal, ...(held && { held }) };
+}
+
+/**
+ * Makes a transaction that writes depend on `held`, and resolves to the answer that it would have had without. It is one write
+ * in the client session, and begins at once, so it keeps its place among the client's writes and takes effect once.
+ */
+export async function sendIfHeld(
+  caller: Caller,
+  plain: TxnRequest,
+  held: Comparison,
+  options: CallOptions,
+): Promise<TxnResponse> {
+  // A failed transaction does not say which condition was false, so its own conditions go into an inner one.
+  const isNested = plain.compare.length + plain.failure.length > 0;
+  const request: TxnRequest = {
+    compare: [held.wire],
+    success: isNested ? [{ request: { $case: 'requestTxn', requestTxn: plain } }] : plain.success,
+    failure: [],
+  };
+  const answer = await caller.write(kvService.methods.txn, request, options).catch((error: unknown) => {
+    // The inner transaction counts as an operation, of which the program does not know.
+    if (isNested && error instanceof QuorateError && error.operationIndex)
+      Object.assign(error, { operationIndex: error.operationIndex - 1 });
+    throw error;
+  });
+  if (!answer.succeeded) throw notOwner('the request');
+  if (!isNested) return answer;
+  const inner = answer.responses[0]?.response;
+  if (inner?.$case !== 'responseTxn') throw lacksResult();
+  return { ...inner.responseTxn, header: answer.header };
+}
+
+export function notOwner(what: string): QuorateError {
+  return new QuorateError('not-owner', `${what} had no effect, because its lock or leadership is lost`);
+}
+
+export function lacksResult(): QuorateError {
+  return new QuorateError('server-error', 'the answer lacks the result of an operation', {
+    outcome: 'unknown',
+  });
+}
