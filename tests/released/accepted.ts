@@ -73,25 +73,6 @@ function exportNote(release: string, replace: string): AcceptedDifference {
 /** The changes of behaviour come first, then the wrong results, and then the details that are no promise. */
 export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
-    releases: ['0.5.0'],
-    file: 'test-cluster/transforming-schemas.test.ts',
-    kind: 'changed-behaviour',
-    reason:
-      'A typed write stores constant defaults too. A program that reads the raw JSON sees them, and a later schema no longer changes them. ' +
-      'No number of runs shows that a default is constant, and those that were taken for constant differed between reads.',
-    tests: {
-      'harmless transforms, computed fields and functions that convert back store what was given': [
-        {
-          replace: 'at: z.coerce.date().default(new Date(0)) }),\n      { stock: 9 },',
-          with: "at: z.coerce.date().default(new Date(0)) }),\n      { stock: 9, color: 'red', at: new Date(0) },",
-        },
-      ],
-      'a generated default is stored, or the write is refused': [
-        { replace: 'at: written.at.toISOString(),', with: "at: written.at.toISOString(), color: 'red'," },
-      ],
-    },
-  },
-  {
     releases: ['0.2.0', '0.3.0', '0.4.0'],
     file: 'transport/tls-connector.test.ts',
     kind: 'changed-behaviour',

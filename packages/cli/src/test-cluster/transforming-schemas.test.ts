@@ -58,6 +58,11 @@ test('harmless transforms, computed fields and functions that convert back store
       { stock: 9, at: '2020-01-01', name: ' a ' },
       sell,
     ],
+    [
+      stocked.extend({ color: z.string().default('red'), at: z.coerce.date().default(new Date(0)) }),
+      { stock: 9 },
+      sell,
+    ],
     [stocked.extend({ at: z.date().default(new Date(0)) }), { stock: 9 }, () => ({ stock: 1 })],
     [
       stocked.loose().transform((old) => ({ ...old, twice: 2 * old.stock })),
@@ -123,7 +128,6 @@ test('a generated default is stored, or the write is refused', async () => {
   assert.deepEqual(await client.values('').get('k'), {
     id: written.id,
     at: written.at.toISOString(),
-    color: 'red',
     items: [{ id: written.items[0]?.id, price: 1 }],
   });
   const other = client.values(
@@ -165,10 +169,12 @@ test('a new input that equals the old output is stored if it is the only change,
   }
 });
 
-test('every default that reads back as itself is stored, and no other', async () => {
+test('every generated default that reads back as itself is stored, and no other', async () => {
   await using cluster = await openTestCluster({ members: 1 });
   // A generated default may give the same value in many runs, so this one stands for all of them.
-  const id = z.string().default(() => 'x');
+  const rarelyOther = () => (Math.random() < 0 ? 'y' : 'x');
+  const id = z.string().default(rarelyOther);
+  const startedAt = new Date().toISOString();
   const epoch = z.date().default(new Date(0));
   const sorted = z
     .array(z.object({ rank: z.number(), id: z.string().default(() => randomUUID()) }))
@@ -178,7 +184,16 @@ test('every default that reads back as itself is stored, and no other', async ()
     [z.union([stocked, z.object({ id, epoch })]), {}, { id: 'x' }],
     [z.tuple([z.number(), id]), [1], [1, 'x']],
     [z.record(z.string(), z.object({ id })), { a: {} }, { a: { id: 'x' } }],
-    [z.object({ id: z.string().catch('x') }), {}, { id: 'x' }],
+    [z.object({ id: z.string().catch(rarelyOther) }), {}, { id: 'x' }],
+    [z.object({ isOld: z.boolean().default(() => new Date().getFullYear() < 2000) }), {}, { isOld: false }],
+    [z.object({ isOld: z.boolean().default(() => Date.now() < 0) }), {}, { isOld: false }],
+    [z.object({ startedAt: z.string().default(startedAt) }), {}, { startedAt }],
+    [
+      z.object({ id, size: z.number().default(1), tags: z.array(z.string()).default(() => []) }),
+      {},
+      { id: 'x' },
+    ],
+    [z.object({ size: z.number().default(1) }).transform((old) => ({ ...old, readAt: Date.now() })), {}, {}],
     [z.preprocess((raw: object) => ({ ...raw }), z.object({ id })), {}, { id: 'x' }],
     [
       z.object({
@@ -199,7 +214,7 @@ test('every default that reads back as itself is stored, and no other', async ()
     ],
     [z.array(z.string()).transform((all) => [...all, randomUUID()]), ['a'], ['a']],
     [sorted, unsorted, unsorted],
-    [valibot.object({ id: valibot.nullable(valibot.string(), 'x') }), { id: null }, { id: 'x' }],
+    [valibot.object({ id: valibot.nullable(valibot.string(), rarelyOther) }), { id: null }, { id: 'x' }],
     [
       valibot.pipe(
         valibot.strictObject({}),
@@ -228,4 +243,18 @@ test('a default from the clock that cannot be stored is refused, whatever it loo
     const view = cluster.client.values('', z.union([stocked, z.object({ field })]));
     await assert.rejects(view.put('k', {}), { code: 'invalid-value', message: /lacks "field"/ });
   }
+});
+
+test('a later schema changes the constant defaults of stored records', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const [date, random] = [Date, Math.random];
+  const [earlier, later] = [30, 60].map((seconds) =>
+    cluster.client.values(
+      '',
+      z.object({ id: z.string().default(randomUUID), timeout: z.number().default(seconds) }),
+    ),
+  );
+  await earlier.put('k', {});
+  assert.deepEqual(await later.get('k'), { id: (await earlier.get('k'))?.id, timeout: 60 });
+  assert(Date === date && Math.random === random);
 });

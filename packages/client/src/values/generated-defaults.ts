@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
+import { countChangingReads } from './changing-sources.ts';
 import {
   agreeAt,
   defineAt,
   differences,
   fieldAt,
+  isBranch,
   isRecord,
   type Path,
   type Run,
@@ -22,34 +24,40 @@ type Write = { readonly given: unknown; readonly first: Run; readonly trial: Tri
 
 /** A random choice between two values looks constant in this many runs once in a million times. */
 const runsMax = 20;
-const constantsMax = 256;
+const knownMax = 256;
+const dayMs = 24 * 60 * 60 * 1000;
 /** Bounds the wait for the next millisecond, because a test may have stopped the clock. */
 const clockReadsMax = 200_000;
 /** No schema of an id or a time accepts this. */
 const misfit = [{}];
 
-/** The constant defaults that each schema cannot store. It takes many runs to show that one is constant, so that is done once. */
-const constantsOf = new WeakMap<object, Set<string>>();
+/** What is known of a schema's defaults: the labels of constant ones, and the names of generated ones. Finding that out takes many runs. */
+type Known = { readonly constant: Set<string>; readonly generated: Set<string> };
+const knownOf = new WeakMap<object, Known>();
 
 /**
- * Adds every default to an input that reads back as itself, because any of them may be generated, such as an id or a time.
- * A default that does not read back stays out if it is constant. Otherwise the caller refuses the write.
+ * Adds the defaults to an input that a read would generate anew, such as an id or a time. If one of them does not read back as itself,
+ * the caller refuses the write. Constant defaults stay out, because programs rely on a later schema to change them.
  */
 export async function completeDefaults(schema: object, write: Write): Promise<Completion> {
   const { given, first } = write;
-  const constants = constantsOf.get(schema) ?? new Set<string>();
+  const known = knownOf.get(schema) ?? { constant: new Set(), generated: new Set() };
+  knownOf.set(schema, known);
   const filled = differences(given, first.output).filter(
     (path) =>
       path.length > 0 &&
       (fieldAt(given, path) ?? null) === null &&
       fieldAt(first.output, path) !== undefined &&
-      !constants.has(labelOf(first.output, path)),
+      !known.constant.has(labelOf(first.output, path)),
   );
   if (filled.length === 0) return null;
   const named = await askedByName(write, filled);
-  const defaults = [...named];
+  const found = [...named];
   for (const group of byName(filled.filter((path) => !named.has(path))))
-    if (!(await isComputed(write, group))) for (const path of group) defaults.push(path);
+    if (!(await isComputed(write, group))) for (const path of group) found.push(path);
+  const defaults: Path[] = [];
+  for (const group of byName(found))
+    for (const path of await generatedAmong(write, group, known)) defaults.push(path);
   if (defaults.length === 0) return null;
   const all = await readBack(write, defaults, 'exactly');
   if (all !== null) return all;
@@ -59,20 +67,60 @@ export async function completeDefaults(schema: object, write: Write): Promise<Co
     const before: readonly Path[] = kept?.paths ?? [];
     let more = await readBack(write, [...before, ...group], 'exactly');
     if (more === null && (group.some((path) => named.has(path)) || !(await isUnknown(write, group)))) {
+      // Only a default that is seen to change is a reason to refuse a write.
       const generated = await varying(write, group);
       if (generated.length > 0) {
         more = await readBack(write, [...before, ...generated], 'as JSON');
         if (more === null && !(await isOverwritten(write, generated)))
           return { unstorable: generated[0] as Path };
       }
-      if (constants.size >= constantsMax) constants.clear();
-      for (const path of group.slice(0, constantsMax))
-        if (!generated.includes(path)) constants.add(labelOf(first.output, path));
-      constantsOf.set(schema, constants);
+      noteConstants(write, group, generated, known);
     }
     kept = more ?? kept;
   }
   return kept;
+}
+
+/** Those of a group for which the schema asks for the time or a random number, or which differ between runs. */
+async function generatedAmong(write: Write, group: readonly Path[], known: Known): Promise<readonly Path[]> {
+  const nameOf = (path: Path): string => `${path.length} ${lastName(path)}`;
+  if (group.every((path) => known.generated.has(nameOf(path)))) return group;
+  const changingReads = (input: unknown): Promise<number> => countChangingReads(() => write.trial(input));
+  let generated = group;
+  if ((await changingReads(write.given)) <= (await changingReads(completed(write, group)))) {
+    const varied = new Set(await varying(write, group));
+    generated = group.filter((path) => varied.has(path) || hasRecentTime(fieldAt(write.first.output, path)));
+    noteConstants(write, group, generated, known);
+  }
+  for (const path of generated.slice(0, knownMax)) remember(known.generated, nameOf(path));
+  return generated;
+}
+
+/**
+ * A time that a program has computed at its start, as in `default(new Date())`, is the same in every run, but not in another process.
+ * Takes ISO 8601, and seconds or milliseconds since 1970, from two days ago to 400 days ahead.
+ */
+function hasRecentTime(tree: unknown): boolean {
+  if (isBranch(tree)) return Object.values(tree).some(hasRecentTime);
+  const isRecent = (timeMs: number): boolean =>
+    timeMs >= Date.now() - 2 * dayMs && timeMs <= Date.now() + 400 * dayMs;
+  if (typeof tree === 'number') return isRecent(tree) || isRecent(tree * 1000);
+  return typeof tree === 'string' && /^\d{4}-\d\d-\d\d/.test(tree) && isRecent(Date.parse(tree));
+}
+
+function noteConstants(
+  { first }: Write,
+  group: readonly Path[],
+  generated: readonly Path[],
+  known: Known,
+): void {
+  for (const path of group.slice(0, knownMax))
+    if (!generated.includes(path)) remember(known.constant, labelOf(first.output, path));
+}
+
+function remember(known: Set<string>, text: string): void {
+  if (known.size >= knownMax && !known.has(text)) known.clear();
+  known.add(text);
 }
 
 function completed({ given, first }: Write, paths: readonly Path[]): unknown {
@@ -83,10 +131,15 @@ function completed({ given, first }: Write, paths: readonly Path[]): unknown {
 function byName(paths: readonly Path[]): Path[][] {
   const groups = new Map<string, Path[]>();
   for (const path of paths) {
-    const name = (path.at(-1) as string).replace(/^\d+$/, '');
+    const name = lastName(path);
     if (groups.get(name)?.push(path) === undefined) groups.set(name, [path]);
   }
   return [...groups.values()];
+}
+
+/** Empty for an item of an array. */
+function lastName(path: Path): string {
+  return (path.at(-1) as string).replace(/^\d+$/, '');
 }
 
 /** The fields that the schema looks up in its input. Each is offered by a getter that a loop over the keys does not see. */
