@@ -260,13 +260,27 @@ test('the rest of a group waits for the batch that has its first part, and other
   for (const [name, [end, next]] of Object.entries(endings)) {
     const { writes, add, take } = numberedWrites();
     const group = {};
-    void add(600 * kib, { group, deadlineMs: 50 });
-    void add(600 * kib, { group });
+    void add(1100 * kib, { group, deadlineMs: 50 });
+    void add(1100 * kib, { group });
     void add(1, { group });
     void add(1, { group: {} });
     assert.deepEqual([take(2), take(3), writes.hasWaiting], [[1], [4], false], name);
     end(writes);
     assert.deepEqual(take(3), next, name);
+  }
+});
+
+test('a full batch still takes the rest of a group that it has begun', () => {
+  for (const [others, bytes] of [
+    [1023, 1],
+    [1, 400 * kib],
+  ] as const) {
+    const { add, take } = numberedWrites();
+    const group = {};
+    for (let count = 0; count < others; count += 1) void add(bytes);
+    for (let count = 0; count < 3; count += 1) void add(bytes, { group });
+    void add(bytes, { group: {} });
+    assert.deepEqual([take(2).length, take(2).length], [others + 3, 1]);
   }
 });
 

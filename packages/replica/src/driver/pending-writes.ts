@@ -68,6 +68,8 @@ const once = { once: true } as const;
 /** The limits of one batch of proposals, so that a forwarded batch fits into one message. */
 const batchMaxProposals = 1024;
 const batchMaxBytes = 1024 * 1024;
+/** A batch may grow to this multiple of its limits to finish a group, whose rest would otherwise wait for another flush. */
+const groupStretch = 2;
 /** More than an encoded compaction or alarm takes. */
 const compactionMaxBytes = 128;
 /**
@@ -242,10 +244,11 @@ export class PendingWrites {
         group.blocked.add(write);
         continue;
       }
+      const stretch = group?.batch === this.#batchNumber ? groupStretch : 1;
       if (
-        batch.length >= batchMaxProposals ||
+        batch.length >= stretch * batchMaxProposals ||
         (write.isLate && this.#lateAllowance === 0) ||
-        (batch.length > 0 && bytes + write.data.length > batchMaxBytes)
+        (batch.length > 0 && bytes + write.data.length > stretch * batchMaxBytes)
       ) {
         break;
       }
