@@ -179,3 +179,11 @@ test('a new client obeys `held` in expire, before it knows the version of the cl
     }
     assert.deepEqual(await cluster.client.leases(), []);
   }));
+
+test('a typed put in a transaction says where `held` belongs', (t) =>
+  withTestCluster(options, async ({ client }) => {
+    const warn = t.mock.method(process, 'emitWarning', () => undefined);
+    const given = { held: (await client.lock('lock')).held, ttlSeconds: 60 };
+    await client.transact((tx) => client.values('').in(tx).put('k', 1, given));
+    assert.match(String(warn.mock.calls[0]?.arguments[0]), /ignores the option held\. Give it to transact/);
+  }));

@@ -24,22 +24,22 @@ export const insteadInTx = {
   revision: 'A transaction reads at its own revision.',
 };
 
-const notes = { held: forAll };
+export const notesInTx = { held: forAll };
 
 export const txOptions = {
   none: new OptionNames<object>(
     {},
     {
       instead: { ...insteadInTx, prefix: 'Use tx.range({ prefix }).' },
-      notes,
+      notes: notesInTx,
       spellings: insteadOfPrefix.spellings,
     },
   ),
   put: new OptionNames<TxPutOptions>(
     { ttlSeconds: true, lease: true, keepLease: true },
-    { instead: insteadInTx, notes },
+    { instead: insteadInTx, notes: notesInTx },
   ),
-  increment: new OptionNames<IncrementOptions>(incrementNames, { instead: insteadInTx, notes }),
+  increment: new OptionNames<IncrementOptions>(incrementNames, { instead: insteadInTx, notes: notesInTx }),
   range: new OptionNames<TxRangeOptions>(
     { limit: true, keysOnly: true, order: ['ascending', 'descending'], pageSize: true },
     { instead: insteadInTx },

@@ -3,7 +3,7 @@ import type { KeyValue } from '../keys/key-value.ts';
 import { isGiven, OptionNames } from '../options/option-names.ts';
 import type { QuorateError } from '../quorate-error.ts';
 import type { Attempt, TxRangeOptions } from '../transact/attempt.ts';
-import { insteadInTx, type TxPutOptions, txOptions } from '../transact/tx.ts';
+import { insteadInTx, notesInTx, type TxPutOptions, txOptions } from '../transact/tx.ts';
 import { isBranch } from './json-trees.ts';
 import { checkText } from './key-names.ts';
 import { insteadOfRange } from './live.ts';
@@ -22,7 +22,7 @@ export type TxValuePutOptions = TxPutOptions & {
 
 const putOptions = new OptionNames<TxValuePutOptions>(
   { ttlSeconds: true, lease: true, keepLease: true, asInput: true },
-  { instead: insteadInTx },
+  { instead: insteadInTx, notes: notesInTx },
 );
 
 const listOptions = new OptionNames<TxListOptions>(
