@@ -258,3 +258,37 @@ test('a later schema changes the constant defaults of stored records', async () 
   assert.deepEqual(await later.get('k'), { id: (await earlier.get('k'))?.id, timeout: 60 });
   assert(Date === date && Math.random === random);
 });
+
+test('a write neither waits for the clock nor repeats its runs for each constant default', async (t) => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const stoppedAtMs = Date.now();
+  let runs = 0;
+  const now = t.mock.method(Date, 'now', () => stoppedAtMs);
+  const wait = t.mock.method(Atomics, 'wait');
+  const constants = Object.fromEntries(['a', 'b', 'c'].map((name) => [name, z.number().default(1)]));
+  const schema = z.object(constants).refine(() => (runs += 1));
+  await cluster.client.values('', schema).put('k', {});
+  const clockReads = now.mock.callCount();
+  assert(runs < 40 && clockReads < 100, `${runs} runs, ${clockReads} reads of the clock`);
+  assert.equal(wait.mock.callCount(), 0);
+});
+
+test('a default from the clock is stored if the schema reaches it after an await', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const schema = valibot.pipeAsync(
+    valibot.unknown(),
+    valibot.transformAsync(async (given) => given),
+    valibot.object({ id: valibot.optional(valibot.string(), () => Date.now().toString(36)) }),
+  );
+  const written = await cluster.client.values('', schema).update('k', () => ({}));
+  assert.deepEqual(await cluster.client.values('').get('k'), written);
+});
+
+test('the present time as a default that cannot be stored is also refused while a test stops the clock', async (t) => {
+  await using cluster = await openTestCluster({ members: 1 });
+  t.mock.timers.enable({ apis: ['Date'], now: 0 });
+  const put = (at: z.ZodType) => cluster.client.values('', z.object({ at })).put('k', {});
+  await assert.rejects(put(z.date().default(() => new Date())), { message: /lacks "at"/ });
+  await put(z.date().default(new Date(0)));
+  assert.deepEqual(await cluster.client.values('').get('k'), {});
+});

@@ -19,15 +19,18 @@ type Completed = { readonly input: unknown; readonly paths: readonly Path[]; rea
 /** What to store instead of the given input, or the field whose default cannot be stored. Null if the given input will do. */
 type Completion = Completed | { readonly unstorable: Path } | null;
 
-/** One write: the given JSON, the schema's first run on it, and the means to run it again. */
-type Write = { readonly given: unknown; readonly first: Run; readonly trial: Trial };
+/** One write: the given JSON, the schema's first run on it, the means to run it again, and whether it returns promises. */
+type Write = {
+  readonly given: unknown;
+  readonly first: Run;
+  readonly trial: Trial;
+  readonly isAsync: boolean;
+};
 
 /** A random choice between two values looks constant in this many runs once in a million times. */
 const runsMax = 20;
 const knownMax = 256;
 const dayMs = 24 * 60 * 60 * 1000;
-/** Bounds the wait for the next millisecond, because a test may have stopped the clock. */
-const clockReadsMax = 200_000;
 /** No schema of an id or a time accepts this. */
 const misfit = [{}];
 
@@ -55,9 +58,7 @@ export async function completeDefaults(schema: object, write: Write): Promise<Co
   const found = [...named];
   for (const group of byName(filled.filter((path) => !named.has(path))))
     if (!(await isComputed(write, group))) for (const path of group) found.push(path);
-  const defaults: Path[] = [];
-  for (const group of byName(found))
-    for (const path of await generatedAmong(write, group, known)) defaults.push(path);
+  const defaults = await generatedAmong(write, found, known);
   if (defaults.length === 0) return null;
   const all = await readBack(write, defaults, 'exactly');
   if (all !== null) return all;
@@ -68,32 +69,61 @@ export async function completeDefaults(schema: object, write: Write): Promise<Co
     let more = await readBack(write, [...before, ...group], 'exactly');
     if (more === null && (group.some((path) => named.has(path)) || !(await isUnknown(write, group)))) {
       // Only a default that is seen to change is a reason to refuse a write.
-      const generated = await varying(write, group);
+      const generated = await changingAmong(write, group);
       if (generated.length > 0) {
         more = await readBack(write, [...before, ...generated], 'as JSON');
         if (more === null && !(await isOverwritten(write, generated)))
           return { unstorable: generated[0] as Path };
       }
-      noteConstants(write, group, generated, known);
+      const changing = new Set(generated);
+      noteConstants(
+        write,
+        group.filter((path) => !changing.has(path)),
+        known,
+      );
     }
     kept = more ?? kept;
   }
   return kept;
 }
 
-/** Those of a group for which the schema asks for the time or a random number, or which differ between runs. */
-async function generatedAmong(write: Write, group: readonly Path[], known: Known): Promise<readonly Path[]> {
+/** Those for which the schema asks for the time or a random number, or which differ between runs. */
+async function generatedAmong(write: Write, paths: readonly Path[], known: Known): Promise<readonly Path[]> {
   const nameOf = (path: Path): string => `${path.length} ${lastName(path)}`;
-  if (group.every((path) => known.generated.has(nameOf(path)))) return group;
-  const changingReads = (input: unknown): Promise<number> => countChangingReads(() => write.trial(input));
-  let generated = group;
-  if ((await changingReads(write.given)) <= (await changingReads(completed(write, group)))) {
-    const varied = new Set(await varying(write, group));
-    generated = group.filter((path) => varied.has(path) || hasRecentTime(fieldAt(write.first.output, path)));
-    noteConstants(write, group, generated, known);
+  const unclear: Path[][] = [];
+  for (const group of byName(paths)) {
+    const isKnown = group.every((path) => known.generated.has(nameOf(path)));
+    if (!isKnown && !(await readsChangingSource(write, group))) unclear.push(group);
   }
-  for (const path of generated.slice(0, knownMax)) remember(known.generated, nameOf(path));
+  // Only a schema that awaits can have read the clock unseen. The others need not wait for it.
+  const varied = new Set(await varying(write, unclear.flat(), write.isAsync));
+  const constant = new Set(
+    unclear.flat().filter((path) => !varied.has(path) && !hasRecentTime(fieldAt(write.first.output, path))),
+  );
+  for (const group of unclear)
+    noteConstants(
+      write,
+      group.filter((path) => constant.has(path)),
+      known,
+    );
+  const generated = paths.filter((path) => !constant.has(path));
+  for (const name of new Set(generated.map(nameOf))) remember(known.generated, name);
   return generated;
+}
+
+/** Whether the schema asks for the time or a random number more often if these fields are missing. */
+async function readsChangingSource(write: Write, paths: readonly Path[]): Promise<boolean> {
+  const readsFor = (input: unknown): Promise<number> => countChangingReads(() => write.trial(input));
+  return (await readsFor(write.given)) > (await readsFor(completed(write, paths)));
+}
+
+/** Those that differ between runs, or would if a test had not stopped the clock. */
+async function changingAmong(write: Write, group: readonly Path[]): Promise<readonly Path[]> {
+  const varied = await varying(write, group);
+  if (varied.length > 0) return varied;
+  const now = new Date().toJSON();
+  const present = group.filter((path) => fieldAt(write.first.output, path) === now);
+  return present.length > 0 && (await readsChangingSource(write, present)) ? present : [];
 }
 
 /**
@@ -108,14 +138,8 @@ function hasRecentTime(tree: unknown): boolean {
   return typeof tree === 'string' && /^\d{4}-\d\d-\d\d/.test(tree) && isRecent(Date.parse(tree));
 }
 
-function noteConstants(
-  { first }: Write,
-  group: readonly Path[],
-  generated: readonly Path[],
-  known: Known,
-): void {
-  for (const path of group.slice(0, knownMax))
-    if (!generated.includes(path)) remember(known.constant, labelOf(first.output, path));
+function noteConstants({ first }: Write, paths: readonly Path[], known: Known): void {
+  for (const path of paths.slice(0, knownMax)) remember(known.constant, labelOf(first.output, path));
 }
 
 function remember(known: Set<string>, text: string): void {
@@ -225,13 +249,19 @@ function labelOf(tree: unknown, path: Path): string {
   return JSON.stringify([path.length, path.at(-1), fieldAt(tree, path)]);
 }
 
-/** The fields that are seen to differ from the first run, when the schema runs on the same input again and later. */
-async function varying({ given, first, trial }: Write, paths: readonly Path[]): Promise<Path[]> {
+/** The fields that are seen to differ from the first run, when the schema runs on the same input again. With `later`, the last run is a millisecond later. */
+async function varying(
+  { given, first, trial }: Write,
+  paths: readonly Path[],
+  later = true,
+): Promise<Path[]> {
   const found = new Set<Path>();
   // A schema's defaults read this clock, and not the client's.
   const startedAtMs = paths.length === 0 ? 0 : Date.now();
   for (let run = 1; run <= runsMax && found.size < paths.length; run += 1) {
-    if (run === runsMax) for (let read = 0; read < clockReadsMax && Date.now() === startedAtMs; ) read += 1;
+    // A timer would not do, because a test may have stopped the timers.
+    if (later && run === runsMax && Date.now() === startedAtMs)
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
     const { output } = await trial(given);
     if (output === undefined) break;
     for (const path of paths) if (!agreeAt(first.output, output, path)) found.add(path);

@@ -38,6 +38,8 @@ const namedIssuesMax = 3;
 /** Turns values into JSON and back, and checks them in both directions. */
 export class JsonCodec<Input, Output> {
   readonly #schema: StandardSchema<Input, Output> | undefined;
+  /** Whether the schema has ever returned a promise. */
+  #isAsync = false;
 
   constructor(schema: StandardSchema<Input, Output> | undefined) {
     if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function') {
@@ -94,7 +96,8 @@ export class JsonCodec<Input, Output> {
       );
       if (path !== undefined) throw transformedTwice(key, path);
     }
-    const completion = await completeDefaults(this.#schema, { given, first: { value, output: next }, trial });
+    const write = { given, first: { value, output: next }, trial, isAsync: this.#isAsync };
+    const completion = await completeDefaults(this.#schema, write);
     if (completion === null) return { text, value };
     if ('unstorable' in completion) throw unstorableDefault(key, completion.unstorable);
     return { text: JSON.stringify(completion.input), value: completion.value as Output };
@@ -121,7 +124,9 @@ export class JsonCodec<Input, Output> {
     if (this.#schema === undefined) return { value: json as Output, error: null };
     edit?.(json);
     try {
-      const verdict = await asProgram(validate, this.#schema, json);
+      const returned = asProgram(validate, this.#schema, json);
+      this.#isAsync ||= 'then' in returned;
+      const verdict = await returned;
       if (verdict.issues === undefined) return { value: verdict.value, error: null };
       const named = verdict.issues.slice(0, namedIssuesMax).map(describe).join('; ');
       return invalid(key, which, `does not fit the schema: ${named}`, verdict.issues);
