@@ -52,6 +52,7 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'server/src/fronts/memcached/connection.ts': [recurs],
   'server/src/lifecycle/announce.ts': ['tls'],
   'server/src/lifecycle/backup/bootstrap-guard.ts': ['backup', 'backup'],
+  'server/src/lifecycle/change-engine.ts': [event],
   'server/src/lifecycle/joining/replace-member.ts': [down, event],
   'server/src/lifecycle/repairing-server.ts': [down, down, down],
   'server/src/network/listen/descriptor-reserve.ts': [recurs],
