@@ -108,6 +108,30 @@ export const replicaMutations: readonly Mutation[] = [
     ],
   },
   {
+    name: 'returned-write-goes-last',
+    fault: 'a write that was refused or lost waits behind the writes that arrived after it',
+    edits: [
+      {
+        file: `${replica}/driver/pending-writes.ts`,
+        find: '[...this.#pending.values()].filter((write) => this.#waiting.has(write))',
+        replace: 'this.#waiting',
+      },
+    ],
+    detectors: [simulate(10, '--scenario', 'pipelined-writes')],
+  },
+  {
+    name: 'pipeline-in-two-batches',
+    fault: 'the rest of a pipeline is proposed while its first part may still be lost',
+    edits: [
+      {
+        file: `${replica}/driver/pending-writes.ts`,
+        find: 'group.proposed.size > 0 && group.batch',
+        replace: 'false && group.batch',
+      },
+    ],
+    detectors: [simulate(10, '--scenario', 'pipelined-writes')],
+  },
+  {
     name: 'proposed-again-too-soon',
     fault: 'a write is proposed again although its first proposal may still commit',
     edits: [

@@ -31,3 +31,4 @@ export { logTimes } from './timing/log-times.ts';
 export { LoopStalls } from './timing/loop-stalls.ts';
 export { transactionTurns } from './turns/transaction-turns.ts';
 export { staleAlarms } from './integrity/stale-alarm.ts';
+export type { SimulatedLimits } from './driver/client-requests.ts';

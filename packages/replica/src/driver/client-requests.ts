@@ -11,11 +11,14 @@ import type { Call } from '../call.ts';
 import { PendingReads, type ReadOwner } from './pending-reads.ts';
 import { PendingWrites, type WriteRetries } from './pending-writes.ts';
 import { ReplicaError } from '../replica-error.ts';
-import type { ReplicaOptions } from '../options/replica-options.ts';
+import type { ReplicaLimits, ReplicaOptions } from '../options/replica-options.ts';
 
 /** For the question whether writes or reads are delayed. */
 const anyWrite: Input = { type: 'propose', proposals: [] };
 const anyRead: Input = { type: 'read', id: 0 };
+
+/** A simulation cuts batches of proposals at a smaller size than 1 MiB, so that it needs only a few writes for that. */
+export type SimulatedLimits = ReplicaLimits & { readonly proposalBatchMaxBytes?: number | undefined };
 
 /** An encoded write. */
 export type LoggedRequest = { readonly sequence: number; readonly data: Uint8Array };
@@ -40,7 +43,8 @@ export class ClientRequests {
     // and must not answer a new request.
     this.#nextSequence = options.random.integer(2 ** 31) * 2 ** 21 + 1;
     const { pendingProposalsMax: maxCount, pendingProposalsMaxBytes: maxBytes } = options.limits;
-    this.writes = new PendingWrites({ maxCount, maxBytes }, options.clock);
+    const batchMaxBytes = (options.limits as SimulatedLimits).proposalBatchMaxBytes;
+    this.writes = new PendingWrites({ maxCount, maxBytes, batchMaxBytes }, options.clock);
     const retryMs = options.raft.electionTimeoutTicks * options.tickMs * 0.5;
     this.reads = new PendingReads({ maxCount: options.limits.pendingReadsMax, retryMs });
   }

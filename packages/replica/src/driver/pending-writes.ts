@@ -57,6 +57,12 @@ type WriteGroup = {
  */
 export type WriteRetries = 'until-deadline' | 'never';
 
+type WriteLimits = {
+  readonly maxCount: number;
+  readonly maxBytes: number;
+  readonly batchMaxBytes?: number | undefined;
+};
+
 /** A write that waits for space. `bytes` is its encoded size. */
 type HeldWrite = { readonly sequence: number; readonly body: CommandBody; readonly bytes: number };
 
@@ -67,7 +73,7 @@ const once = { once: true } as const;
 
 /** The limits of one batch of proposals, so that a forwarded batch fits into one message. */
 const batchMaxProposals = 1024;
-const batchMaxBytes = 1024 * 1024;
+const defaultBatchMaxBytes = 1024 * 1024;
 /** A batch may grow to this multiple of its limits to finish a group, whose rest would otherwise wait for another flush. */
 const groupStretch = 2;
 /** More than an encoded compaction or alarm takes. */
@@ -96,6 +102,7 @@ export class PendingWrites {
   readonly admission: WriteAdmission;
   readonly #maxCount: number;
   readonly #maxBytes: number;
+  readonly #batchMaxBytes: number;
   readonly #pending = new Map<number, PendingWrite>();
   /** The writes that are in no log, in the order in which they will be proposed. */
   #waiting = new Set<PendingWrite>();
@@ -113,11 +120,12 @@ export class PendingWrites {
   #nowMs: MonotonicMs;
   #earliestDeadlineMs: MonotonicMs = Number.POSITIVE_INFINITY;
 
-  constructor(limits: { readonly maxCount: number; readonly maxBytes: number }, clock: AdmissionClock) {
+  constructor(limits: WriteLimits, clock: AdmissionClock) {
     this.admission = new WriteAdmission(clock, limits.maxCount);
     this.#nowMs = clock.monotonicMs();
     this.#maxCount = limits.maxCount;
     this.#maxBytes = limits.maxBytes;
+    this.#batchMaxBytes = limits.batchMaxBytes ?? defaultBatchMaxBytes;
   }
 
   get size(): number {
@@ -248,7 +256,7 @@ export class PendingWrites {
       if (
         batch.length >= stretch * batchMaxProposals ||
         (write.isLate && this.#lateAllowance === 0) ||
-        (batch.length > 0 && bytes + write.data.length > stretch * batchMaxBytes)
+        (batch.length > 0 && bytes + write.data.length > stretch * this.#batchMaxBytes)
       ) {
         break;
       }

@@ -132,7 +132,11 @@ export class SimulatedCall implements MessageStream, SocketUser {
   }
 
   async #answer(message: PlainMessage, call: IncomingCall): Promise<void> {
-    const { status, headers, body, events } = await this.#socket.api.plain.answer(message, call);
+    // As in the server, a write takes its place before it waits for anything.
+    const batch = message.method === 'GET' ? undefined : this.#socket.enterOrder();
+    const batched = { ...call, batch };
+    const { status, headers, body, events } = await this.#socket.api.plain.answer(message, batched);
+    batch?.end();
     this.#respond(Buffer.from(JSON.stringify({ status, headers })));
     if (body !== undefined) this.#respond(Buffer.from(body));
     if (events !== undefined) await this.#stream(copiesOf(events));

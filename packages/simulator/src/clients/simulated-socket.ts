@@ -1,3 +1,4 @@
+import type { WriteTurn } from '@quorate/api/internal';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberApi } from '../cluster/member-api.ts';
 import type { Life } from '../host/life.ts';
@@ -61,6 +62,8 @@ export class SimulatedSocket {
   usedUs: number;
   readonly #out: Direction;
   readonly #back: Direction;
+  /** Unlike `connection`, it is not shared by the sockets of a balancer. */
+  readonly #pipeline = { remoteAddress: undefined };
   #isBroken = false;
 
   constructor(site: ClientSite, host: number, api: MemberApi, connection = { remoteAddress: site.name }) {
@@ -83,6 +86,11 @@ export class SimulatedSocket {
   /** Calls `deliver` in the client's process when it has arrived there. */
   toClient(deliver: () => void): void {
     this.#send(this.#back, deliver);
+  }
+
+  /** The place of a write of HTTP among those of this socket. Call it in the member's process. */
+  enterOrder(): WriteTurn {
+    return this.api.order.enter(this.#pipeline);
   }
 
   /** Drops the packets in flight. Each side notices that after a delay, if its process still runs. */

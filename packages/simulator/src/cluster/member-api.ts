@@ -1,4 +1,10 @@
-import { type Api, type ApiMethod, type PlainRoutes, startSimulatedApi } from '@quorate/api/internal';
+import {
+  type Api,
+  type ApiMethod,
+  type PlainRoutes,
+  ProposalOrder,
+  startSimulatedApi,
+} from '@quorate/api/internal';
 import type { RandomStream } from '@quorate/raft/testing';
 import type { Logger, Replica } from '@quorate/replica';
 import type { Life } from '../host/life.ts';
@@ -19,12 +25,14 @@ export type MemberApiParts = {
 export class MemberApi {
   readonly life: Life;
   readonly connections = new Set<{ break(): void }>();
+  readonly order: ProposalOrder;
   readonly #api: Api;
   #draining: Promise<void> | null = null;
 
   /** Publishes the member, as a server does. */
   constructor({ identity, plan, life, replica, random, logger }: MemberApiParts) {
     this.life = life;
+    this.order = new ProposalOrder(replica);
     const options = {
       member: replica,
       name: identity.name,

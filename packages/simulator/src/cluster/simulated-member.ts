@@ -25,7 +25,12 @@ import {
   type Replica,
   type VersionPolicy,
 } from '@quorate/replica';
-import { defaultVersionPolicy, type Description, timelineHandshakeOf } from '@quorate/replica/internal';
+import {
+  defaultVersionPolicy,
+  type Description,
+  timelineHandshakeOf,
+  type SimulatedLimits,
+} from '@quorate/replica/internal';
 import type { Identity } from '@quorate/storage';
 import type { MemoryFileSystem } from '@quorate/storage/testing';
 import type { SimulatedDisk } from '../disk/simulated-disk.ts';
@@ -394,10 +399,11 @@ export class SimulatedMember {
         pendingProposalsMax: plan.limits.pendingProposalsMax,
         pendingProposalsMaxBytes: Math.max(1_048_576, plan.limits.uncommittedMaxBytes),
         pendingReadsMax: plan.limits.pendingReadsMax,
+        proposalBatchMaxBytes: plan.pipelining?.batchMaxBytes,
         inputQueueMax: inputQueueMax,
         applyLagMaxEntries: 5000,
         spaceQuotaBytes: own?.quotaBytes ?? plan.quotaBytes ?? Number.MAX_SAFE_INTEGER,
-      },
+      } satisfies SimulatedLimits as SimulatedLimits,
       connect: (events, data) => this.#connect(process, withPeerRenewals(events, this.#parts.audience), data),
       observer: this.#observerOf(process),
     };

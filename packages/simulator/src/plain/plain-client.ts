@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { MessageStream } from '@quorate/client';
 import type { SimulatedConnection } from '../clients/simulated-connection.ts';
+import { addressOf } from '../cluster/member-api.ts';
 import type { Program } from '../workload/programs.ts';
 import { toBytes, toText } from '../workload/requests.ts';
 import { type ServerEvent, serverEventsOf } from './server-events.ts';
@@ -31,11 +32,13 @@ export type HttpResponse = {
 type Head = { readonly status: number; readonly headers: Readonly<Record<string, string | number>> };
 
 const timeoutMs = 1500;
+/** Long enough for a change of leaders, after which a member proposes writes again. */
+const pipelineTimeoutMs = 5000;
 /** The probability that a request goes to another member than the one before. */
 const moveChance = 0.3;
 const lost: HttpResponse = { status: 0, tag: 0, body: '', hadNoEffect: false };
 
-/** A client of HTTP, such as curl. It sends one request at a time to any member, and never retries. */
+/** A client of HTTP, such as curl. It sends requests to any member, and never retries. */
 export class PlainClient {
   /** Sent with each request. */
   login: Login | null;
@@ -49,17 +52,48 @@ export class PlainClient {
 
   /** Throws an AssertionError for a failure that no fault explains. */
   async send(request: HttpRequest): Promise<HttpResponse> {
-    const { name, process, random, trace, cluster } = this.#program;
+    const { process, random } = this.#program;
     if (random.chance(moveChance)) this.close();
     this.#connection ??= process.connectAnywhere();
     const connection = this.#connection;
     await connection.connect(timeoutMs, undefined);
+    const response = await this.#exchange(connection, request, timeoutMs);
+    if (response.status === 0 || response.status >= 429) this.close();
+    return response;
+  }
+
+  /** Sends writes on a new connection to a member without waiting for their responses, in one packet or in several. */
+  async pipeline(host: number, requests: readonly HttpRequest[]): Promise<readonly HttpResponse[]> {
+    const { process, random } = this.#program;
+    const connection = process.connect(addressOf(host));
+    await connection.connect(timeoutMs, undefined);
+    const responses: Promise<HttpResponse>[] = [];
+    for (const request of requests) {
+      responses.push(this.#exchange(connection, request, pipelineTimeoutMs));
+      if (random.chance(0.1)) await process.sleep(random.exponential(2));
+    }
+    return Promise.all(responses).finally(() => connection.close());
+  }
+
+  /** Closes the connection, and so an event stream. */
+  close(): void {
+    this.#connection?.close();
+    this.#connection = null;
+  }
+
+  /** Sends the request at once. */
+  async #exchange(
+    connection: SimulatedConnection,
+    request: HttpRequest,
+    limitMs: number,
+  ): Promise<HttpResponse> {
+    const { name, process, trace, cluster } = this.#program;
     const { method, body = '' } = request;
     const [url, headers] = [urlOf(request), { ...request.headers, authorization: basicOf(this.login) }];
     const stream = connection.openPlain({ method, url, headers, body: toBytes(body) });
     const line = `${method} ${url} ${JSON.stringify(request.headers ?? {})} ${body}`;
     trace.detail(name, () => `sends to n${connection.host + 1}: ${line}`);
-    const cancelTimer = process.clock.setTimer(timeoutMs, () => connection.close());
+    const cancelTimer = process.clock.setTimer(limitMs, () => connection.close());
     const response = stream === null ? { ...lost, hadNoEffect: true } : await receive(stream);
     cancelTimer();
     trace.detail(
@@ -68,14 +102,7 @@ export class PlainClient {
     );
     const isOld = cluster.plan.versions !== undefined;
     assert(isExplained(response, isOld), `${name}: ${line} gets ${response.status} ${response.body}`);
-    if (response.status === 0 || response.status >= 429) this.close();
     return response;
-  }
-
-  /** Closes the connection, and so an event stream. */
-  close(): void {
-    this.#connection?.close();
-    this.#connection = null;
   }
 }
 

@@ -64,6 +64,8 @@ export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: 
   }
   if (chosen.http === true) {
     plan = { ...plan, http: true, quotaBytes: plan.quotaBytes && plan.quotaBytes + 3000 };
+    const batchMaxBytes = stream('pipelining').pick([60, 120, 120, 1_048_576]);
+    plan = { ...plan, pipelining: { batchMaxBytes } };
   }
   if (chosen.services === true) {
     plan = { ...plan, services: true, quotaBytes: plan.quotaBytes && plan.quotaBytes + 6000 };

@@ -226,6 +226,8 @@ export type ClusterPlan = {
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
   readonly limits: PlanLimits;
+  /** A program pipelines writes over HTTP, and the members cut their batches of proposals at this size. */
+  readonly pipelining?: { readonly batchMaxBytes: number } | undefined;
   /** Small thresholds, so that logs are often compacted and members often need snapshots. */
   readonly compaction: CompactionPolicy;
   readonly transfer: TransferLimits;

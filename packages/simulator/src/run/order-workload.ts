@@ -1,5 +1,7 @@
 import { checkKeyOrder } from '../checkers/key-order.ts';
+import { rootLogin } from '../cluster/logins.ts';
 import type { Violation } from '../cluster/run-observer.ts';
+import { writePipelines } from '../plain/pipeline-writer.ts';
 import type { RunPlan } from '../plan/plan.ts';
 import { writeBursts } from '../workload/burst-writer.ts';
 import type { KeyWrite } from '../workload/key-writes.ts';
@@ -7,19 +9,29 @@ import { Programs, type RunParts } from '../workload/programs.ts';
 import type { LogReplay } from './log-replay.ts';
 import type { Workload } from './workload.ts';
 
-/** A program that does not await its writes. It runs in the plans with counters, whose quota has room for its key. */
+/**
+ * Programs that do not await their writes. The one with the client runs in the plans with counters, whose quota has room for its key.
+ * The other pipelines requests of HTTP.
+ */
 export class OrderWorkload implements Workload {
   readonly #writes: KeyWrite[] = [];
-  readonly #isDrawn: boolean;
+  readonly #plan: RunPlan;
   readonly #programs: Programs;
 
   constructor(plan: RunPlan, parts: RunParts) {
-    this.#isDrawn = (plan.counters ?? 0) > 0;
+    this.#plan = plan;
     this.#programs = new Programs(parts);
   }
 
   start(): void {
-    if (!this.#isDrawn) return;
+    const { pipelining, counters = 0, access } = this.#plan;
+    if (pipelining !== undefined) {
+      const login = access.users > 0 ? rootLogin : null;
+      this.#programs.start('pipeline', {}, async (program) =>
+        writePipelines(program, login, 'counters/pipeline/', this.#writes),
+      );
+    }
+    if (counters === 0) return;
     this.#programs.start('burst', {}, async (program) =>
       writeBursts(program, 'counters/burst/', this.#writes),
     );

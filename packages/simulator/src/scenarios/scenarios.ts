@@ -18,6 +18,7 @@ import { misdirectedRepair } from './misdirected-repair.ts';
 import { overloadScenarios } from './overload.ts';
 import { overwrittenConfiguration } from './overwritten-configuration.ts';
 import { pausedLeader } from './paused-leader.ts';
+import { pipelinedWrites } from './pipelined-writes.ts';
 import { powerLossAfterRename } from './power-loss-after-rename.ts';
 import { revisionAfterPowerLoss } from './revision-after-power-loss.ts';
 import type { Scenario } from './scenario.ts';
@@ -55,6 +56,7 @@ export const scenarios: readonly Scenario[] = [
   overwrittenConfiguration,
   watchBacklog,
   writeProposedTwice,
+  pipelinedWrites,
   ...unhealthyLeaderScenarios,
   ...steadyLeaderScenarios,
   leaderPriority,
