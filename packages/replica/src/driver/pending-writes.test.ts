@@ -300,3 +300,22 @@ test('a write that joins its group later waits for all that are proposed, and is
   writes.termApplied(toTerm(3));
   assert.deepEqual(take(3), [2, 4]);
 });
+
+test('a batch ends at the first write that it cannot take, although a later one would fit', () => {
+  const large = numberedWrites();
+  for (const bytes of [600 * kib, 600 * kib, 1]) void large.add(bytes);
+  assert.deepEqual([large.take(2), large.take(2)], [[1], [2, 3]], 'a write that is too large');
+
+  const guarded = numberedWrites();
+  for (const call of [{}, { precondition: () => true }, {}]) void guarded.add(1, call);
+  assert.deepEqual([guarded.take(2), guarded.take(2)], [[1], [2, 3]], 'a write with a precondition');
+
+  const late = numberedWrites();
+  late.writes.expire(0);
+  for (let count = 0; count < 9; count += 1) void late.add(1);
+  late.take(2);
+  late.writes.expire(90);
+  late.writes.termApplied(toTerm(3));
+  void late.add(1, { deadlineMs: 1000 });
+  assert.deepEqual(late.take(3), [1, 2, 3, 4, 5, 6, 7, 8], 'a late write beyond the allowance');
+});
