@@ -11,6 +11,7 @@ import type { SimulatedMember } from '../cluster/simulated-member.ts';
 import { runDowntime } from '../downtime/run-downtime.ts';
 import { FaultInjector } from '../faults/fault-injector.ts';
 import { UpgradeDriver } from '../faults/upgrade-driver.ts';
+import type { Life } from '../host/life.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import { Trace, type TraceLevel } from '../kernel/trace.ts';
 import type { NetworkCounts } from '../network/wire.ts';
@@ -47,6 +48,9 @@ import { SnapshotCounts, type SnapshotFigures } from './snapshot-counts.ts';
 import { type UndoFigures, UndoWorkload } from './undo-workload.ts';
 import { WatchWorkload } from './watch-workload.ts';
 import type { Workload } from './workload.ts';
+
+/** A member notices a failed store at its next tick. The rest of this time is for closing its files on a slow disk. */
+const failedStoreMaxMs = 20_000;
 
 /** The result of a run, with its plan and its figures. */
 export type RunResult = {
@@ -135,6 +139,8 @@ class Run {
   #firstRecovery: Recovery | null = null;
   /** The hosts whose members read all their records after each entry: see `#scrubNext`. */
   readonly #scrubbed = new Set<number>();
+  /** The processes that have a deadline to end, because their stores have failed. */
+  readonly #failedLives = new Set<Life>();
   #violation: Violation | null = null;
   readonly #snapshotCounts = new SnapshotCounts();
   #slips: SlipFigures | null = null;
@@ -324,12 +330,26 @@ class Run {
     if (this.#recovery?.isDone !== true || this.#cluster.returning.size > 0) return false;
     // A follower may still install a snapshot after the faults. Its state machine cannot be read during that.
     if (this.#cluster.usable.some(({ store }) => store?.isInstalling === true)) return false;
-    // Such a member is about to end, and `judgeProcessEnd` must say whether it may.
-    if (this.#cluster.usable.some(({ hasFailedStore }) => hasFailedStore)) return false;
+    if (this.#awaitsFailedStore()) return false;
     const isUpgraded = this.#upgrades.finish((violation) => this.#report(violation));
     // A call that was in flight when the faults ended may be acknowledged after the recovery.
     const revisions = new Set(this.#cluster.usable.flatMap(({ store }) => store?.revision ?? []));
     return isUpgraded && this.#haveWorkloadsSettled() && revisions.size <= 1 && !this.#scrubNext();
+  }
+
+  /** Whether a member has a failed store. It must end in time, and `judgeProcessEnd` must say whether it may. */
+  #awaitsFailedStore(): boolean {
+    const failed = this.#cluster.usable.filter(({ hasFailedStore }) => hasFailedStore);
+    for (const { identity, life } of failed) {
+      if (life === null || this.#failedLives.has(life)) continue;
+      this.#failedLives.add(life);
+      this.#kernel.schedule(failedStoreMaxMs * 1000, () => {
+        if (!life.alive) return;
+        const explanation = `${identity.name} still runs ${failedStoreMaxMs} ms after its store has failed`;
+        this.#report({ property: 'member-failure', explanation });
+      });
+    }
+    return failed.length > 0;
   }
 
   /** Ends the faults and the clients. */
