@@ -1,35 +1,30 @@
+import { ManualClock as MemberClock } from '@quorate/replica/testing';
 import type { Clock } from '../clock.ts';
 
-/** A clock that stands still until a test moves it. */
+/** The manual clock of the members behind the client's interface `Clock`. It stands still until a test moves it. */
 export class ManualClock implements Clock {
-  readonly #timers = new Set<{ readonly dueMs: number; readonly callback: () => void }>();
-  #nowMs = 0;
+  readonly #clock = new MemberClock();
 
   nowMs(): number {
-    return this.#nowMs;
+    return this.#clock.elapsedMs;
   }
 
   /** The clock starts in 1970. */
   dateMs(): number {
-    return this.#nowMs;
+    return this.#clock.elapsedMs;
   }
 
   setTimer(delayMs: number, callback: () => void): () => void {
-    const timer = { dueMs: this.#nowMs + delayMs, callback };
-    this.#timers.add(timer);
-    return () => this.#timers.delete(timer);
+    const timer = this.#clock.setTimer(delayMs, callback);
+    return () => timer.cancel();
   }
 
   /** Timers that have neither fired nor been cancelled. */
   get pending(): number {
-    return this.#timers.size;
+    return this.#clock.pendingTimers;
   }
 
   advance(byMs: number): void {
-    this.#nowMs += byMs;
-    for (const timer of [...this.#timers].filter((each) => each.dueMs <= this.#nowMs)) {
-      this.#timers.delete(timer);
-      timer.callback();
-    }
+    this.#clock.jump(byMs);
   }
 }

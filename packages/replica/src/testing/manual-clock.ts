@@ -17,6 +17,11 @@ export class ManualClock implements Clock {
   readonly #timers = new Set<{ readonly dueMs: number; readonly callback: () => void }>();
   #deferred = 0;
 
+  /** How far tests have moved it. */
+  get elapsedMs(): number {
+    return this.#elapsedMs;
+  }
+
   monotonicMs(): number {
     return monotonicOriginMs + this.#elapsedMs;
   }
@@ -62,6 +67,14 @@ export class ManualClock implements Clock {
   /** Moves on by `ms` and lets nothing happen, as if the process were blocked. Overdue timers fire at the next `advance`. */
   block(ms: number): void {
     this.#elapsedMs += ms;
+  }
+
+  /** Moves on by `ms` in one step, and fires the timers that are then due. Those that they set wait for the next move. */
+  jump(ms: number): void {
+    this.block(ms);
+    for (const timer of [...this.#timers].filter(({ dueMs }) => dueMs <= this.#elapsedMs)) {
+      if (this.#timers.delete(timer)) timer.callback();
+    }
   }
 
   /** Advances until the condition holds. Fails after `withinMs`. */
