@@ -19,12 +19,14 @@ async function startSecurely(
   const member = authority.issueMember({ name: 'default', peerUrl: 'https://127.0.0.1:2380' });
   const files = { 'ca.crt': ca, 'member.crt': member.certificate, 'member.key': member.key };
   for (const [name, content] of Object.entries(files)) await writeFile(join(directory, name), content);
-  const etcd = await EtcdProcess.start([
-    `--trusted-ca-file=${directory}/ca.crt`,
-    `--cert-file=${directory}/member.crt`,
-    `--key-file=${directory}/member.key`,
-    '--client-cert-auth',
-  ]);
+  const etcd = await EtcdProcess.start({
+    tlsFlags: [
+      `--trusted-ca-file=${directory}/ca.crt`,
+      `--cert-file=${directory}/member.crt`,
+      `--key-file=${directory}/member.key`,
+      '--client-cert-auth',
+    ],
+  });
   const tlsFor = (user: string): { ca: string; cert: string; key: string } => {
     const { certificate: cert, key } = authority.issueClient(user);
     return { ca, cert, key };

@@ -29,7 +29,9 @@ async function setUp(flags: (directory: string) => Promise<readonly string[]> = 
   const directory = parts.use(await TemporaryDirectory.create()).path;
   const base = await freePortRange(4);
   const etcdFlags = await flags(directory);
-  const { endpoint } = parts.use(await EtcdProcess.startAt(base, base + 1, etcdFlags));
+  const { endpoint } = parts.use(
+    await EtcdProcess.start({ endpoint: `127.0.0.1:${base}`, peerPort: base + 1, tlsFlags: etcdFlags }),
+  );
   const client = parts.use(new QuorateClient({ endpoints: endpoint, timeoutMs }));
   const owned = parts.move();
   const run = (args: readonly string[], options: CommandOptions = {}) =>

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { patience } from '../compatibility/harness/etcdctl.ts';
 import { succeed } from '../system/harness/command.ts';
 import { TestCluster } from '../system/harness/test-cluster.ts';
-import { EtcdMember } from './moves/etcd-member.ts';
+import { EtcdProcess } from '../compatibility/harness/etcd-process.ts';
 import {
   buildEtcd,
   debianEtcd,
@@ -12,7 +12,7 @@ import {
   missingBuiltEtcd,
   missingDebianEtcd,
   otherReleases,
-} from './moves/etcd-release.ts';
+} from '../compatibility/harness/etcd-release.ts';
 import { base64, Gateway } from './moves/gateway.ts';
 import { compact, continueHistory, endWithDeletion, passwords, writeHistory } from './moves/history.ts';
 import { assertSame, observe } from './moves/observe.ts';
@@ -44,7 +44,7 @@ async function moveThereAndBack(release: EtcdRelease): Promise<void> {
   const member = cluster.member(0);
   const file = (name: string): string => join(cluster.directory, name);
 
-  await using source = await EtcdMember.start(release);
+  await using source = await EtcdProcess.start({ release });
   const compacted = await writeHistory(new Gateway(source.endpoint));
   const original = await observe(source.endpoint, compacted);
   const hash = await hashOf(release, source);
@@ -56,7 +56,7 @@ async function moveThereAndBack(release: EtcdRelease): Promise<void> {
 
   const from = [`--endpoints=${member.endpoint}`, rootFlag];
   await printsHash(hash, 'snapshot', 'save', file('back.db'), '--format=etcd', ...from);
-  await using back = await EtcdMember.start(release, { snapshot: file('back.db') });
+  await using back = await EtcdProcess.start({ release, snapshot: file('back.db') });
   assertSame(await observe(back.endpoint, compacted), original, 'back in etcd');
   assert.deepEqual(await hashOf(release, back), hash);
 
@@ -87,7 +87,7 @@ async function moveThereAndBack(release: EtcdRelease): Promise<void> {
     '--write-out=json',
   ]);
   assert.equal(JSON.parse(status.stdout).revision, await (await rootOf(member)).revision());
-  await using restored = await EtcdMember.start(release, { snapshot: file('backup.db') });
+  await using restored = await EtcdProcess.start({ release, snapshot: file('backup.db') });
   assertSame(await observe(restored.endpoint, later), continued, "in etcd, from a backup by etcd's tools");
   await printsHash(await hashOf(release, restored), 'snapshot', 'status', file('backup.db'));
 
@@ -95,12 +95,12 @@ async function moveThereAndBack(release: EtcdRelease): Promise<void> {
 }
 
 /** The file was written by Quorate and changed by etcd, so it also has free pages. */
-async function moveFromStopped(etcd: EtcdMember): Promise<void> {
+async function moveFromStopped(etcd: EtcdProcess): Promise<void> {
   const compacted = await endWithDeletion(await rootOf(etcd));
   await etcd.stop();
   await using cluster = await TestCluster.prepare({ members: 1, secure: false });
   await startFrom(etcd.database, cluster);
-  await etcd.resume();
+  await etcd.restart();
   for (const store of [etcd, cluster.member(0)]) {
     const { revision } = await (await rootOf(store)).succeed('kv/put', { key: base64('twice') });
     assert.equal(revision, compacted + 1);

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { ControlPlane, missingKubernetes } from '../deploy/harness/control-plane.ts';
 import { eventually } from '../system/harness/eventually.ts';
-import { buildEtcd, missingBuiltEtcd } from './moves/etcd-release.ts';
+import { buildEtcd, missingBuiltEtcd } from '../compatibility/harness/etcd-release.ts';
 import { allKeys, base64, Gateway } from './moves/gateway.ts';
 import { MovingStore } from './moves/moving-store.ts';
 

@@ -5,7 +5,7 @@ import { eventually } from '../system/harness/eventually.ts';
 import { freePorts } from '../system/harness/free-ports.ts';
 import { TemporaryDirectory } from '../system/harness/temporary-directory.ts';
 import { TestCluster } from '../system/harness/test-cluster.ts';
-import { debianEtcd, missingDebianEtcd } from './moves/etcd-release.ts';
+import { debianEtcd, missingDebianEtcd } from '../compatibility/harness/etcd-release.ts';
 import { Gateway } from './moves/gateway.ts';
 import { MovingStore } from './moves/moving-store.ts';
 import { findPostgres, type PatroniMember, PatroniNode, type PatroniOptions } from './patroni-node.ts';

@@ -17,7 +17,7 @@ const missingForEtcd = missingCommand('etcd', 'etcd-server') || missingCommand('
 test('from etcd to Quorate', { skip: missingForEtcd }, async () => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(4);
-  await using etcd = await EtcdProcess.startAt(base, base + 1);
+  await using etcd = await EtcdProcess.start({ endpoint: `127.0.0.1:${base}`, peerPort: base + 1 });
   const guide = new Guide('docs/getting-started/from-etcd.md', directory.path, {
     2379: base,
     10000: 2,

@@ -6,8 +6,7 @@ import { after, before, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { runCommand } from '@quorate/cli/testing';
 import { QuorateClient } from '@quorate/client';
-import { EtcdMember } from '../judges/moves/etcd-member.ts';
-import { debianEtcd } from '../judges/moves/etcd-release.ts';
+import { EtcdProcess } from '../compatibility/harness/etcd-process.ts';
 import { missingCommand } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
@@ -52,9 +51,7 @@ async function quorate(client: QuorateClient, args: readonly string[], stdin = '
 }
 
 async function startEtcd(owned: AsyncDisposableStack, snapshot?: string): Promise<QuorateClient> {
-  const { endpoint } = owned.use(
-    await EtcdMember.start(debianEtcd, snapshot === undefined ? {} : { snapshot }),
-  );
+  const { endpoint } = owned.use(await EtcdProcess.start({ snapshot }));
   return owned.use(new QuorateClient({ endpoints: endpoint, timeoutMs: requestTimeoutMs }));
 }
 

@@ -1,71 +1,96 @@
-import assert from 'node:assert/strict';
-import { eventually } from '../../system/harness/eventually.ts';
+import { join } from 'node:path';
+import { succeed } from '../../system/harness/command.ts';
 import { freePorts } from '../../system/harness/free-ports.ts';
 import { TemporaryDirectory } from '../../system/harness/temporary-directory.ts';
+import { debianEtcd, type EtcdRelease } from './etcd-release.ts';
 import { RunningCommand } from './running-command.ts';
 
-/** A member of etcd alone, on free loopback ports, with its data in a temporary directory. */
+export type EtcdOptions = {
+  /** Default: that of Debian. */
+  readonly release?: EtcdRelease;
+  /** A file that `etcdutl snapshot restore` makes the data from. Default: the store is empty. */
+  readonly snapshot?: string | undefined;
+  /** Where it serves clients, as host and port. Default: a free loopback port. */
+  readonly endpoint?: string;
+  /** Default: a free port. */
+  readonly peerPort?: number;
+  /** With these, clients reach it by `https`. */
+  readonly tlsFlags?: readonly string[];
+};
+
+/** A member of etcd alone, with its data in a temporary directory. */
 export class EtcdProcess implements AsyncDisposable {
   /** As host and port. */
   readonly endpoint: string;
+  readonly #options: Required<EtcdOptions>;
   readonly #directory: TemporaryDirectory;
-  readonly #args: readonly string[];
-  #command: RunningCommand;
+  readonly #peerUrl: string;
+  #command: RunningCommand | null = null;
 
-  /** Starts it and waits until it is healthy. With flags for TLS, clients reach it by `https`. */
-  static async start(tlsFlags: readonly string[] = []): Promise<EtcdProcess> {
-    const [clientPort = 0, peerPort = 0] = await freePorts(2);
-    return EtcdProcess.startAt(clientPort, peerPort, tlsFlags);
+  private constructor(options: Required<EtcdOptions>, directory: TemporaryDirectory) {
+    this.endpoint = options.endpoint;
+    this.#options = options;
+    this.#directory = directory;
+    this.#peerUrl = `http://127.0.0.1:${options.peerPort}`;
   }
 
-  static async startAt(
-    clientPort: number,
-    peerPort: number,
-    tlsFlags: readonly string[] = [],
-  ): Promise<EtcdProcess> {
+  /** Starts it, and waits until it serves clients. */
+  static async start(options: EtcdOptions = {}): Promise<EtcdProcess> {
+    const [one = 0, other = 0] = await freePorts(2);
+    const { endpoint = `127.0.0.1:${one}`, peerPort = other } = options;
+    const { release = debianEtcd, snapshot, tlsFlags = [] } = options;
     const directory = await TemporaryDirectory.create();
-    const etcd = new EtcdProcess(directory, clientPort, peerPort, tlsFlags);
-    await etcd.#isHealthy();
+    const etcd = new EtcdProcess({ release, snapshot, endpoint, peerPort, tlsFlags }, directory);
+    try {
+      if (snapshot !== undefined) {
+        await succeed(release.etcdutl, ['snapshot', 'restore', snapshot, ...etcd.#identity]);
+      }
+      await etcd.restart();
+    } catch (error) {
+      await etcd[Symbol.asyncDispose]();
+      throw error;
+    }
     return etcd;
   }
 
-  private constructor(
-    directory: TemporaryDirectory,
-    clientPort: number,
-    peerPort: number,
-    tlsFlags: readonly string[],
-  ) {
-    this.#directory = directory;
-    this.endpoint = `127.0.0.1:${clientPort}`;
-    const clientUrl = `${tlsFlags.length === 0 ? 'http' : 'https'}://${this.endpoint}`;
-    const peerUrl = `http://127.0.0.1:${peerPort}`;
-    this.#args = [
-      `--data-dir=${directory.path}/etcd`,
-      `--listen-client-urls=${clientUrl}`,
-      `--advertise-client-urls=${clientUrl}`,
-      `--listen-peer-urls=${peerUrl}`,
-      `--initial-advertise-peer-urls=${peerUrl}`,
-      `--initial-cluster=default=${peerUrl}`,
-      ...tlsFlags,
-    ];
-    this.#command = new RunningCommand('etcd', this.#args);
+  /** The file of its data, which can be read when it has stopped. */
+  get database(): string {
+    return join(this.#directory.path, 'etcd/member/snap/db');
   }
 
-  /** Kills it, and starts it again with its data. */
+  /** Stops it cleanly. */
+  async stop(): Promise<void> {
+    await this.#command?.stop();
+  }
+
+  /** Kills it if it runs, starts it with its data, and waits until it serves clients. */
   async restart(): Promise<void> {
-    await this.#command[Symbol.asyncDispose]();
-    this.#command = new RunningCommand('etcd', this.#args);
-    await this.#isHealthy();
+    await this.#command?.[Symbol.asyncDispose]();
+    const { release, tlsFlags } = this.#options;
+    const clientUrl = `${tlsFlags.length === 0 ? 'http' : 'https'}://${this.endpoint}`;
+    this.#command = new RunningCommand(release.etcd, [
+      ...this.#identity,
+      `--listen-client-urls=${clientUrl}`,
+      `--advertise-client-urls=${clientUrl}`,
+      `--listen-peer-urls=${this.#peerUrl}`,
+      '--bcrypt-cost=5',
+      // A member alone waits for one election, and cannot lose it.
+      ...['--heartbeat-interval=20', '--election-timeout=100'],
+      ...tlsFlags,
+    ]);
+    await this.#command.prints(/ready to serve client requests/);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#command[Symbol.asyncDispose]();
+    await this.#command?.[Symbol.asyncDispose]();
     await this.#directory[Symbol.asyncDispose]();
   }
 
-  async #isHealthy(): Promise<void> {
-    await eventually('etcd serves clients', () =>
-      assert.match(this.#command.output, /ready to serve client requests/),
-    );
+  get #identity(): readonly string[] {
+    return [
+      `--data-dir=${join(this.#directory.path, 'etcd')}`,
+      `--initial-advertise-peer-urls=${this.#peerUrl}`,
+      `--initial-cluster=default=${this.#peerUrl}`,
+    ];
   }
 }

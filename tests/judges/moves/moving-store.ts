@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { TestCluster } from '../../system/harness/test-cluster.ts';
-import { EtcdMember } from './etcd-member.ts';
-import type { EtcdRelease } from './etcd-release.ts';
+import { EtcdProcess } from '../../compatibility/harness/etcd-process.ts';
+import type { EtcdRelease } from '../../compatibility/harness/etcd-release.ts';
 import { quorateSucceeds, startFrom } from './restore.ts';
 
 /**
@@ -11,9 +11,9 @@ import { quorateSucceeds, startFrom } from './restore.ts';
 export class MovingStore implements AsyncDisposable {
   readonly #release: EtcdRelease;
   readonly #cluster: TestCluster;
-  #etcd: EtcdMember;
+  #etcd: EtcdProcess;
 
-  private constructor(release: EtcdRelease, cluster: TestCluster, etcd: EtcdMember) {
+  private constructor(release: EtcdRelease, cluster: TestCluster, etcd: EtcdProcess) {
     this.#release = release;
     this.#cluster = cluster;
     this.#etcd = etcd;
@@ -22,7 +22,7 @@ export class MovingStore implements AsyncDisposable {
   static async start(release: EtcdRelease): Promise<MovingStore> {
     const cluster = await TestCluster.prepare({ secure: false });
     const { endpoint } = cluster.member(0);
-    return new MovingStore(release, cluster, await EtcdMember.start(release, { endpoint }));
+    return new MovingStore(release, cluster, await EtcdProcess.start({ release, endpoint }));
   }
 
   get endpoint(): string {
@@ -47,7 +47,7 @@ export class MovingStore implements AsyncDisposable {
     await quorateSucceeds('snapshot', 'save', snapshot, '--format=etcd', source);
     await Promise.all(this.#cluster.members.map((member) => member.kill()));
     await this.#etcd[Symbol.asyncDispose]();
-    this.#etcd = await EtcdMember.start(this.#release, { snapshot, endpoint: this.endpoint });
+    this.#etcd = await EtcdProcess.start({ release: this.#release, snapshot, endpoint: this.endpoint });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
