@@ -182,6 +182,15 @@ describe('etcdctl', { skip: missingCommand('etcdctl', 'etcd-client') }, () => {
     await fails(['put', 'absent-key', '--ignore-value'], /etcdserver: key not found/);
   });
 
+  test('clients that write binary keys at all members at once get no error', async () => {
+    const writes = [...cluster.endpoints, ...cluster.endpoints].map((endpoint, number) =>
+      succeeds(['txn', `--endpoints=${endpoint}`], `\nput "load/\\x00\\xff${number}" value\n\n\n`),
+    );
+    for (const output of await Promise.all(writes)) assert.match(output, /^SUCCESS/);
+    assert.equal((await cluster.client.get(Buffer.from('load/\x00\xff5', 'latin1')))?.text(), 'value');
+    assert.equal(await succeeds(['del', 'load/', '--prefix']), '6\n');
+  });
+
   test('goes on after the leader is killed', async () => {
     await succeeds(['put', 'before', 'kill']);
     const leader = await cluster.leader();

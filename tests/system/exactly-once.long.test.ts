@@ -6,6 +6,8 @@ import { TestCluster } from './harness/test-cluster.ts';
 /** How often the leader is killed. */
 const killings = 3;
 const writers = 8;
+/** They all call `increment` on one key. */
+const callers = 1_000;
 
 test('increments that are retried while leaders are killed take effect once', async () => {
   await using cluster = await TestCluster.start({});
@@ -27,7 +29,15 @@ test('increments that are retried while leaders are killed take effect once', as
       assert(succeeded, `${name} is ${value} before it is incremented again`);
     }
   };
+  const sums: number[] = [];
+  const increment = async (): Promise<void> => {
+    for (;;) {
+      sums.push(await client.increment('shared', 1, options));
+      if (isOver) return;
+    }
+  };
   const counting = names.map(count);
+  const incrementing = Promise.all(Array.from({ length: callers }, increment));
   for (let killing = 0; killing < killings; killing += 1) {
     const leader = await cluster.leader();
     const before = await client.get('counter/0', options);
@@ -41,4 +51,10 @@ test('increments that are retried while leaders are killed take effect once', as
     const found = await client.get(`counter/${number}`, options);
     assert.deepEqual([found?.text(), found?.version], [String(value), value + 1]);
   }
+  await incrementing;
+  assert.equal((await client.get('shared', options))?.text(), String(sums.length));
+  assert(
+    sums.toSorted((a, b) => a - b).every((sum, index) => sum === index + 1),
+    'each sum is given once',
+  );
 });

@@ -4,7 +4,7 @@ import { eventually, putUntilAcknowledged, rejectsWithCode } from './harness/eve
 import type { MemberProcess } from './harness/member-process.ts';
 import { TestCluster } from './harness/test-cluster.ts';
 
-/** Five members that lose two are in leader-failure.long.test.ts. */
+/** Five members that lose two are in durability.long.test.ts. */
 describe('a cluster that loses its leader', () => {
   let cluster: TestCluster;
   let leader: MemberProcess;

@@ -8,7 +8,6 @@ const patient = { timeoutMs: 120_000 };
 const settings = { 'quota-backend-bytes': '1MiB' };
 const fourQuotas = { writes: 400, writers: 50, call: 'put', keys: 10, valueBytes: 10_000 } as const;
 
-/** The full size is in quota.long.test.ts. */
 for (const engine of ['sqlite', 'lmdb', 'memory', 'segments'] as const) {
   test(`history does not stop a member on ${engine}, and a lock outlasts its compaction`, async () => {
     await using directory = await TemporaryDirectory.create();
@@ -23,6 +22,22 @@ for (const engine of ['sqlite', 'lmdb', 'memory', 'segments'] as const) {
     await (await second).release();
   });
 }
+
+test('history stops no kind of write, and the file stays below twice the quota', async () => {
+  await using directory = await TemporaryDirectory.create();
+  await using member = await openMember({ dataDir: directory.path, replication: 'nilext', settings });
+  const { client } = member;
+  for (const [call, writers] of [
+    ['put', 1],
+    ['set', 50],
+    ['putMany', 50],
+  ] as const) {
+    await overwrite([client], { ...fourQuotas, call, writers });
+    assert.deepEqual(await client.alarms(patient), []);
+    const { databaseBytes } = await client.status(client.endpoints[0] ?? '', patient);
+    assert.ok(databaseBytes < 2 * 1024 * 1024, `the file has ${databaseBytes} bytes after ${call}`);
+  }
+});
 
 test('a store that history has stopped works again, and live data stops it with advice', async () => {
   await using directory = await TemporaryDirectory.create();

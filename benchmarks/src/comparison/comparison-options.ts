@@ -15,7 +15,7 @@ export type ComparisonOptions = Settings & {
 
 const engines = ['sqlite', 'segments', 'memory', 'lmdb'] as const;
 const stores = storesOf(parseLoads({}, []));
-export const rowNames: readonly string[] = stores.flatMap(({ rows }) => rows.map(({ name }) => name));
+const rowNames: readonly string[] = stores.flatMap(({ rows }) => rows.map(({ name }) => name));
 
 /** The help for the flags of `settingsFlags`. */
 export const settingsUsage = `  --only NAMES         measure only these rows or stores, separated by commas (default all)

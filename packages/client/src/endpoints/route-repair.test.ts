@@ -155,6 +155,19 @@ test('writes leave a useless connection with their ids and in their order', asyn
   }
 });
 
+test('a client with a namespace probes a key in it, because its user may have no other', async (context) => {
+  const { client, first, after } = await start(context);
+  const bodies: Uint8Array[] = [];
+  first.member = ({ body }) => {
+    bodies.push(body);
+    return null;
+  };
+  assert.equal(await after(1_000, client.namespace('a/').put('k', '')), 'served');
+  const probes = (key: string): boolean =>
+    bodies.some((body) => Buffer.compare(body, probeRequest(Buffer.from(key))) === 0);
+  assert.deepEqual([probes('a/health'), probes('health')], [true, false]);
+});
+
 test('an outage costs few connections, and a waiting call is served when the address leads to a healthy member', async (context) => {
   for (const member of [hung, cutOff]) {
     const { client, balancer, links, first, after } = await start(context, { timeoutMs: 60_000 });

@@ -1,6 +1,6 @@
 import type { QuorateClient } from '../quorate-client.ts';
 
-/** The namespace in which `tests/namespace.long.test.ts` runs the tests again. Otherwise it is empty. */
+/** The namespace in which a test file runs if `QUORATE_TEST_NAMESPACE` names one. Otherwise it is empty. */
 export const testPrefix: string = process.env['QUORATE_TEST_NAMESPACE'] ?? '';
 
 /** The user of that run, who may touch nothing outside the namespace. */
