@@ -108,6 +108,20 @@ for (const [message, expected] of [
   });
 }
 
+test('a write that all refuse has an unknown outcome if any one voter may have it', async (context) => {
+  for (const member of [0n, 1n, 2n, 3n]) {
+    const { client, voters } = await start(context);
+    voters.refuses = () => true;
+    voters.unsureMember = member;
+    const release = voters.hold();
+    const written = client.set('a', '');
+    await settle();
+    voters.failure = refusalOf({ code: grpcStatus.permissionDenied, message: 'no', mayHaveEffect: false });
+    release();
+    await assert.rejects(written, { outcome: member === 0n ? 'none' : 'unknown' });
+  }
+});
+
 test('writes wait for the one on their key that is with the voters, and go to the leader together', async (context) => {
   const { client, voters } = await start(context);
   const release = voters.hold();

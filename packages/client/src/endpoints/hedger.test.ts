@@ -332,6 +332,34 @@ test('the outcome of a refused write is unknown if that of its copy is', async (
   }
 });
 
+test('a copy with an unknown outcome counts, also if a later copy is refused', async (context) => {
+  const { client, a, b, c, learn, after } = start(context);
+  await learn();
+  a.isSilent = true;
+  b.refusals.set('Put', refusal(grpcStatus.unavailable, 'quorate: the disk hangs', true));
+  for (const member of [a, c])
+    member.refusals.set('Put', refusal(grpcStatus.permissionDenied, 'etcdserver: permission denied'));
+  const put = client.put('k', 'v');
+  assert.equal(await after(300, put), 'waits');
+  assert.deepEqual([b.methods, c.methods], [['Put'], ['Put']]);
+  a.wake();
+  await assert.rejects(put, { outcome: 'unknown' });
+});
+
+test('a write that is refused for its predecessor at its deadline has an unknown outcome if a copy has', async (context) => {
+  const { client, a, b, c, learn, after } = start(context);
+  await learn();
+  const outOfOrder = 'quorate: a predecessor of the write has not been executed';
+  a.refusals.set('Put', refusal(grpcStatus.failedPrecondition, outOfOrder));
+  b.refusals.set('Put', refusal(grpcStatus.unavailable, 'quorate: the disk hangs', true));
+  c.refusals.set('Put', refusal(grpcStatus.unavailable, 'quorate: the disk hangs', true));
+  a.isSilent = true;
+  const put = client.put('k', 'v', { timeoutMs: 500 });
+  assert.equal(await after(450, put), 'waits');
+  a.wake();
+  await assert.rejects(put, { outcome: 'unknown' });
+});
+
 test('if a copy fails, the next one goes to the third member', async (context) => {
   const { client, a, b, learn, after } = start(context);
   await learn();

@@ -16,6 +16,11 @@ const refused: UnaryResult = {
   failure: refusalOf({ code: grpcStatus.unavailable, message: 'stopping', mayHaveEffect: false }),
 };
 
+const lost: UnaryResult = {
+  ok: false,
+  failure: refusalOf({ code: grpcStatus.unavailable, message: 'the disk hangs', mayHaveEffect: true }),
+};
+
 const outOfOrder: UnaryResult = {
   ok: false,
   failure: refusalOf({
@@ -107,6 +112,36 @@ test('a retry waits for the write before it', async (context) => {
   await settle();
   open.pop()?.answer(refused);
   assert.deepEqual(await rounds(), ['Put@1', 'DeleteRange@2']);
+});
+
+test('a retry that ends while it waits for the write before it keeps the unknown outcome of its attempt', async (context) => {
+  for (const code of ['unknown-outcome', 'cancelled', 'client-closed']) {
+    const { client, clock, open } = start(context);
+    const controller = new AbortController();
+    void client.delete('a');
+    const retried = client.delete('a', { timeoutMs: 1_000, signal: controller.signal });
+    await settle();
+    open[1].answer(lost);
+    await settle();
+    if (code === 'cancelled') controller.abort();
+    else if (code === 'client-closed') void client.close();
+    else clock.advance(1_000);
+    await assert.rejects(retried, { code, outcome: 'unknown' });
+  }
+});
+
+test('a write that is cancelled in a pause has an unknown outcome if any attempt had', async (context) => {
+  const { client, open } = start(context);
+  const controller = new AbortController();
+  const written = client.delete('a', { signal: controller.signal });
+  await settle();
+  for (const result of [lost, refused, refused]) {
+    open.splice(0)[0].answer(result);
+    await settle();
+  }
+  assert.equal(open.length, 0, 'it pauses after a round of the endpoints');
+  controller.abort();
+  await assert.rejects(written, { code: 'cancelled', outcome: 'unknown' });
 });
 
 test('a retry does not follow the write before it to a member that has just refused it', async (context) => {
@@ -215,6 +250,31 @@ test('a range names the writes in it, back to a range that contains it', async (
     '@6<4,3',
     '@7<6,5,4,3',
   ]);
+});
+
+test('a put behind a range and a write to its key names both, so it is in no batch', async (context) => {
+  const { client, rounds } = await startChecked(context);
+  void client.delete('a/1');
+  void client.deleteRange({ prefix: 'a/' });
+  void client.put('a/1', '');
+  void client.put('b', '');
+  assert.deepEqual(await rounds(), ['DeleteRange@2 DeleteRange@3<2 Put@4<2,3 Put@5']);
+});
+
+test('a write waits for a predecessor in an earlier client session, which it cannot name', async (context) => {
+  const { client, open, rounds } = await startChecked(context);
+  const message = 'quorate: the session has ended, or never existed; open another one';
+  const expired = refusalOf({ code: grpcStatus.failedPrecondition, message, mayHaveEffect: false });
+  void client.delete('a');
+  const controller = new AbortController();
+  const renewed = client.delete('b', { signal: controller.signal });
+  open.pop()?.answer({ ok: false, failure: expired });
+  await settle();
+  controller.abort();
+  await assert.rejects(renewed, { code: 'cancelled' });
+  void client.delete('c');
+  void client.delete('a');
+  assert.deepEqual(await rounds(), ['DeleteRange@2 DeleteRange@2', 'DeleteRange@3']);
 });
 
 test('a range waits if it has more predecessors than a member takes', async (context) => {

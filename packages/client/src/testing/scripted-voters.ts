@@ -33,6 +33,8 @@ export class ScriptedVoters {
   descriptions = 0;
   isOffered = true;
   refuses: (key: string, member: bigint) => boolean = () => false;
+  /** The voter that says that it may have writes which it does not acknowledge. */
+  unsureMember = 0n;
   /** The voter that takes messages with writes and never answers, and how many it has taken. */
   readonly silent = { member: 0n, messages: 0 };
   /** If set, the voters end each stream of writes with this failure, and the leader refuses each write with it. */
@@ -103,7 +105,7 @@ export class ScriptedVoters {
       term: 1,
       leads: member === 1n,
       acknowledged,
-      mayHaveOthers: false,
+      mayHaveOthers: member === this.unsureMember,
     }).finish();
   }
 
