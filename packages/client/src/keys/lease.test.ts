@@ -103,6 +103,17 @@ test('a lease is kept after a slow grant, also one that took longer than the TTL
   }
 });
 
+test('after a slow grant, the TTL counts from the request of the renewal', async () => {
+  const clock = new ManualClock();
+  await using client = clientOf(clock, (path) => {
+    const isGrant = path === leaseService.methods.leaseGrant.path;
+    clock.advance(isGrant ? 50_000 : 4_000);
+    return isGrant ? { ok: true, body: grant } : renewed();
+  });
+  const lease = await client.grantLease({ ttlSeconds: 60, timeoutMs: 100_000 });
+  assert.equal(lease.safeForMs, 56_000);
+});
+
 test('a lease is kept if the answers to its renewals are read late', async () => {
   assert.ok(await isKept(0, 25_000));
 });

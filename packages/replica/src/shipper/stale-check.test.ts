@@ -149,6 +149,47 @@ test('a later chain of the real cluster stops a copy whose own chain is whole, a
   assert.deepEqual(await copy.restored([0, 1, 0]), [3, 5, 4]);
 });
 
+/** Its listings arrive when `answers` is resolved. */
+class LateBucket extends MemoryBucket {
+  answers = Promise.resolve();
+
+  override async *list(...query: Parameters<MemoryBucket['list']>): ReturnType<MemoryBucket['list']> {
+    const listed = await Array.fromAsync(super.list(...query));
+    await this.answers;
+    yield* listed;
+  }
+}
+
+test('a deposed leader does not take the uploads of its successor for lost writes', async () => {
+  const bucket = new LateBucket();
+  await using cluster = await raised({
+    objects: bucket.objects,
+    raft: { checkQuorum: false },
+    limits: { stallMs: 60_000 },
+    differs: (member) => (member === 1 ? { bucket } : {}),
+  });
+  await cluster.close();
+  bucket.objects.clear();
+  bucket.isDown = cluster.bucket.isDown = true;
+  await start(cluster);
+  await cluster.lead(1);
+  // Member 1 finds no chain. Before it looks for lost writes, another leader begins one.
+  const late = Promise.withResolvers<void>();
+  bucket.answers = late.promise;
+  bucket.isDown = false;
+  await cluster.clock.advance(100);
+  cluster.disconnect(cluster.ids[0]);
+  cluster.bucket.isDown = false;
+  await write(cluster, 2);
+  late.resolve();
+  await cluster.clock.advance(100);
+  assert.equal(cluster.member(1).status().role, 'leader');
+  cluster.reconnect(cluster.ids[0]);
+  await cluster.clock.advance(1_000);
+  assert.deepEqual(standingStaleReports(cluster.member(2).store), []);
+  await write(cluster, 1);
+});
+
 test('a lease is a write, although it makes no revision', async () => {
   await using real = await raised({ members: 1 });
   await using copy = await copyOf(real);
