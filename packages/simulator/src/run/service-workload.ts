@@ -53,6 +53,7 @@ export class ServiceWorkload implements Workload {
     const series = new UpdateSeries();
     for (const name of ['series0', 'series1', 'series2'])
       this.#transactors.start(name, {}, async (program) => series.run(program));
+    this.#transactors.start('increments', {}, async (program) => series.runPlainWriter(program));
     const intercept: Interceptor = {
       failed: ({ details }) => {
         if (details.endsWith('too many requests')) this.#overloadedUs = this.#parts.kernel.nowUs;
