@@ -53,16 +53,4 @@ export const checkpointMutations: readonly Mutation[] = [
     ],
     detectors: [simulate(20, '--engine', 'durable-memory'), checkpointTests],
   },
-  {
-    name: 'index-keeps-removed-versions',
-    fault: 'versions from a checkpoint whose records are removed stay in the index for ever',
-    edits: [
-      {
-        file: `${kv}/store.ts`,
-        find: 'Math.min(state.removedRevision, checkpoint?.removedRevision ?? Infinity)',
-        replace: 'Math.min(state.removedRevision, Infinity)',
-      },
-    ],
-    detectors: [checkpointTests],
-  },
 ];

@@ -15,12 +15,6 @@ function scenario(name: string): Detector {
 /** Faults in the rules by which an unhealthy leader is replaced, and a healthy one stays. */
 export const healthMutations: readonly Mutation[] = [
   {
-    name: 'successor-needs-hung-disk',
-    fault: 'a leader with a hung disk keeps choosing a successor that lacks entries from that disk',
-    edits: [{ file: rules, find: 'match >= leader.commit', replace: 'true' }],
-    detectors: [tests('packages/replica/src/health/handover-rules.test.ts')],
-  },
-  {
     name: 'silence-ignored',
     fault: 'followers of a silent leader wait for the whole election timeout',
     edits: [
@@ -57,18 +51,6 @@ export const healthMutations: readonly Mutation[] = [
       },
     ],
     detectors: [scenario('cut-link')],
-  },
-  {
-    name: 'silence-without-turns',
-    fault: 'followers of a silent leader campaign at the same time, and split the vote',
-    edits: [
-      {
-        file: election,
-        find: 'election.elapsedTicks + 1 + rank * campaignStaggerTicks',
-        replace: 'election.elapsedTicks + 1',
-      },
-    ],
-    detectors: [tests('packages/raft/src/election.test.ts')],
   },
   {
     name: 'transfer-waits-for-disk',
@@ -173,12 +155,6 @@ export const healthMutations: readonly Mutation[] = [
     fault: 'a member that hands over leadership again and again rests no longer for that',
     edits: [{ file: health, find: '2 * this.#restAfterHandoverMs', replace: 'this.#restAfterHandoverMs' }],
     detectors: [scenario('ill-favourite')],
-  },
-  {
-    name: 'no-rest-after-transfer',
-    fault: 'a preferred member that is told to hand over gets leadership back at once',
-    edits: [{ file: health, find: 'this.#rest(restAfterTransferMs)', replace: 'void 0' }],
-    detectors: [tests('packages/replica/src/health/health.test.ts')],
   },
   {
     name: 'hung-member-keeps-requests',

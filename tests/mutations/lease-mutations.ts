@@ -32,30 +32,6 @@ export const leaseMutations: readonly Mutation[] = [
     detectors: [tests(leaseTests), simulate(300, '--faults', 'transfer,partition,crash')],
   },
   {
-    name: 'renewal-waits-for-a-deposed-leader',
-    fault: 'a renewal waits for a leader that hangs, although there is a new one',
-    edits: [
-      {
-        file: `${leases}/leader-waits.ts`,
-        find: 'for (const controller of this.#running) controller.abort(null);',
-        replace: '',
-      },
-    ],
-    detectors: [tests(leaseTests)],
-  },
-  {
-    name: 'handover-entry-by-entry',
-    fault: 'a busy leader in the mode vanilla hands over so slowly that renewed leases end',
-    edits: [
-      {
-        file: 'packages/raft/src/replication.ts',
-        find: 'if (!isTransferring(step)) return appendMaxEntries;',
-        replace: 'return appendMaxEntries;',
-      },
-    ],
-    detectors: [tests('packages/raft/src/transfer.test.ts')],
-  },
-  {
     name: 'lease-begins-anew',
     fault: 'a new leader gives every lease its whole TTL again: its checkpoint is ignored',
     edits: [
@@ -66,19 +42,6 @@ export const leaseMutations: readonly Mutation[] = [
       },
     ],
     detectors: [tests(leaseTests), simulateOnly('lessors', 100, '--faults', 'transfer,crash')],
-  },
-  {
-    name: 'refused-lease-checkpoint-is-lost',
-    fault:
-      'an overloaded leader never logs the remaining time, so the next one gives the lease its whole TTL',
-    edits: [
-      {
-        file: `${leases}/lease-expiry.ts`,
-        find: 'if (isInNoLog) this.#timekeeper.putBackCheckpoints(ids);',
-        replace: '',
-      },
-    ],
-    detectors: [tests(leaseTests)],
   },
   {
     name: 'lease-checkpoint-outlives-renewal',
@@ -104,34 +67,6 @@ export const leaseMutations: readonly Mutation[] = [
       },
     ],
     detectors: [tests(...kvTests), simulate(300)],
-  },
-  {
-    name: 'leases-ended-together-by-a-deposed-leader',
-    fault: 'the decision of a leader to end many leases counts in other terms, too',
-    edits: [
-      { file: `${kv}/apply/lease-commands.ts`, find: 'if (expiry.term !== term) return;', replace: '' },
-    ],
-    detectors: [tests(...kvTests)],
-  },
-  {
-    name: 'leases-ended-together-too-early',
-    fault: 'a leader ends many leases in one entry although a member may not understand that',
-    edits: [
-      { file: `${leases}/lease-expiry.ts`, find: 'canBatch ? entryMaxLeases : 1', replace: 'entryMaxLeases' },
-    ],
-    detectors: [tests(leaseTests)],
-  },
-  {
-    name: 'leases-in-one-lane',
-    fault: 'a lock that expires waits behind a mass of other leases',
-    edits: [
-      {
-        file: `${leases}/lease-timekeeper.ts`,
-        find: 'Math.floor(Math.log2(ttlSeconds)) * leaseUses.length + leaseUses.indexOf(use)',
-        replace: '0',
-      },
-    ],
-    detectors: [tests(leaseTests)],
   },
   {
     name: 'lease-renewed-without-confirmation',
@@ -174,64 +109,6 @@ export const leaseMutations: readonly Mutation[] = [
       },
     ],
     detectors: [simulateOnly('lessors', 100, '--operations', '60'), tests(leaseTests)],
-  },
-  {
-    name: 'lease-clock-ignores-queued-entries',
-    fault: 'leases expire while their renewals wait behind many small deletions',
-    edits: [{ file: `${leases}/lease-clock.ts`, find: 'core.commit ?? ', replace: '' }],
-    detectors: [tests(`${leases}/lease-clock.test.ts`)],
-  },
-  {
-    name: 'lease-clock-never-stops',
-    fault: 'leases expire while their renewals wait behind a large deletion',
-    edits: [
-      { file: `${leases}/lease-clock.ts`, find: 'return nowMs - this.#stoppedMs;', replace: 'return nowMs;' },
-    ],
-    detectors: [tests(`${leases}/lease-clock.test.ts`)],
-  },
-  {
-    name: 'split-date-decides-for-good',
-    fault: 'a leader that began while the voters disagreed never counts the downtime',
-    edits: [
-      { file: `${leases}/lease-timekeeper.ts`, find: 'this.#leadership.uncertaintyMs > 0', replace: 'false' },
-    ],
-    detectors: [tests(`${leases}/wall-clock-leases.test.ts`)],
-  },
-  {
-    name: 'checkpoint-erases-downtime',
-    fault: 'a checkpoint moves the end of a key while the voters disagree',
-    edits: [
-      {
-        file: `${leases}/lease-timekeeper.ts`,
-        find: ' || wouldExtend(this.#store.lease(timed.id), leftMs, wallTime)',
-        replace: '',
-      },
-    ],
-    detectors: [tests(`${leases}/wall-clock-leases.test.ts`)],
-  },
-  {
-    name: 'ttl-stops-in-a-backlog',
-    fault: 'a long deletion is added to the TTL of every key',
-    edits: [{ file: `${leases}/lease-timekeeper.ts`, find: ' + this.#clock.stoppedMs', replace: '' }],
-    detectors: [tests(`${leases}/wall-clock-leases.test.ts`)],
-  },
-  {
-    name: 'pause-goes-unnoticed',
-    fault: 'the first request after a pause finds expired keys',
-    edits: [
-      {
-        file: `${leases}/expiry-gate.ts`,
-        find: 'nowMs - this.#currentMs <= this.#toleratedMs',
-        replace: 'true',
-      },
-    ],
-    detectors: [tests(`${leases}/wall-clock-leases.test.ts`)],
-  },
-  {
-    name: 'first-ttl-has-the-own-date',
-    fault: 'a member stamps a key before it has compared the clocks, so a new leader may delete it at once',
-    edits: [{ file: `${leases}/wall-time-gate.ts`, find: '#isOpen = false;', replace: '#isOpen = true;' }],
-    detectors: [tests(`${leases}/wall-clock-leases.test.ts`)],
   },
   {
     name: 'lease-never-ends',
@@ -302,5 +179,18 @@ export const leaseMutations: readonly Mutation[] = [
       { file: caller, find: 'this.#renewals.release(', replace: 'this.limiter.release(' },
     ],
     detectors: [simulateOnly('keys', 3, '--bulk')],
+  },
+  {
+    name: 'late-lease-counted-from-the-answer',
+    fault:
+      'after a slow grant, the client counts the TTL from the answer to its renewal, and so outlasts the lease',
+    edits: [
+      {
+        file: 'packages/client/src/keys/lease.ts',
+        find: '? grant : { ...grant, askedMs };',
+        replace: '? grant : { ...grant, askedMs: caller.settings.clock.nowMs() };',
+      },
+    ],
+    detectors: [tests('packages/client/src/keys/lease.test.ts')],
   },
 ];

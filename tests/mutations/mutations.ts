@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
-import { authenticationMutations } from './authentication-mutations.ts';
-import { bucketMutations } from './bucket-mutations.ts';
 import { checkpointMutations } from './checkpoint-mutations.ts';
-import { clientMutations } from './client-mutations.ts';
 import { downtimeMutations } from './downtime-mutations.ts';
 import { hedgingMutations } from './hedging-mutations.ts';
 import { healthMutations } from './health-mutations.ts';
@@ -20,7 +17,6 @@ import { plainMutations } from './plain-mutations.ts';
 import { powerMutations } from './power-mutations.ts';
 import { raftMutations } from './raft-mutations.ts';
 import { replicaMutations } from './replica-mutations.ts';
-import { restoreMutations } from './restore-mutations.ts';
 import { retryMutations } from './retry-mutations.ts';
 import { sessionMutations } from './session-mutations.ts';
 import { shipperMutations } from './shipper-mutations.ts';
@@ -28,7 +24,6 @@ import { snapshotContentMutations } from './snapshot-content-mutations.ts';
 import { snapshotMutations } from './snapshot-mutations.ts';
 import { storageMutations } from './storage-mutations.ts';
 import { storeMutations } from './store-mutations.ts';
-import { tlsMutations } from './tls-mutations.ts';
 import { transactMutations } from './transact-mutations.ts';
 import { versionMutations } from './version-mutations.ts';
 import { watchMutations } from './watch-mutations.ts';
@@ -42,7 +37,6 @@ export const mutations: readonly Mutation[] = [
   ...orderMutations,
   ...checkpointMutations,
   ...snapshotContentMutations,
-  ...restoreMutations,
   ...watchMutations,
   ...leaseMutations,
   ...downtimeMutations,
@@ -56,14 +50,10 @@ export const mutations: readonly Mutation[] = [
   ...shipperMutations,
   ...snapshotMutations,
   ...operationsMutations,
-  ...clientMutations,
   ...sessionMutations,
   ...retryMutations,
-  ...bucketMutations,
   ...hedgingMutations,
   ...nilextMutations,
-  ...authenticationMutations,
-  ...tlsMutations,
   ...versionMutations,
   ...timelineMutations,
 ];

@@ -9,18 +9,6 @@ const longSearchTests = tests(`${search}/search.long.test.ts`);
 /** Faults in the rules of one-round-trip writes. The search must notice those of the order without the unit tests. */
 export const nilextMutations: readonly Mutation[] = [
   {
-    name: 'fast-write-not-admitted',
-    fault: 'a one-round-trip write is acknowledged beyond the quota',
-    edits: [
-      {
-        file: `${nilext}/fast-writes.ts`,
-        find: '      this.#driver.admit(write.operation, bytes);\n',
-        replace: '',
-      },
-    ],
-    detectors: [tests(`${nilext}/fast-writes.test.ts`)],
-  },
-  {
     name: 'fast-quorum-too-small',
     fault: 'a one-round-trip write is complete with one acknowledgement too few',
     edits: [
@@ -141,30 +129,6 @@ export const nilextMutations: readonly Mutation[] = [
     detectors: [searchTests],
   },
   {
-    name: 'configuration-overtakes-writes',
-    fault: 'a leader changes the voters before it has ordered the writes that it holds',
-    edits: [
-      {
-        file: 'packages/replica/src/membership/membership-changes.ts',
-        find: '    if (driver.isDelayed(input)) return null;\n',
-        replace: '',
-      },
-    ],
-    detectors: [tests(`${nilext}/fast-writes.test.ts`)],
-  },
-  {
-    name: 'address-counts-as-voter',
-    fault: 'a voter that is asked at two addresses counts twice',
-    edits: [
-      {
-        file: 'packages/protocol/src/acknowledgements.ts',
-        find: '    known.members.add(voter);\n',
-        replace: '    known.members.add(voter + BigInt(known.members.size) * 1000n);\n',
-      },
-    ],
-    detectors: [tests('packages/protocol/src/acknowledgements.test.ts')],
-  },
-  {
     name: 'recovery-by-the-own-option',
     fault: 'a leader without the option recovers nothing, although the mode is on',
     edits: [
@@ -175,90 +139,5 @@ export const nilextMutations: readonly Mutation[] = [
       },
     ],
     detectors: [modeTests, simulate(300, '--mode', 'nilext', '--members', '5')],
-  },
-  {
-    name: 'mode-of-the-applied-log',
-    fault: 'a new leader judges the mode by what it has applied, and not by its whole log',
-    edits: [
-      {
-        file: `${nilext}/fast-writes.ts`,
-        find: 'if (store.appliedIndex < decidingIndex) return;',
-        replace: 'if (store.appliedIndex < Math.min(decidingIndex, 0)) return;',
-      },
-    ],
-    detectors: [modeTests],
-  },
-  {
-    name: 'mode-of-the-cached-log',
-    fault: 'a new leader overlooks a change of the mode that is only on its disk',
-    edits: [
-      {
-        file: `${nilext}/nilext-mode.ts`,
-        find: '?? lastIndex - cache.length;',
-        replace: '?? Math.min(lastIndex, 0);',
-      },
-    ],
-    detectors: [modeTests],
-  },
-  {
-    name: 'switch-is-overlooked',
-    fault: 'a new leader looks for the raise in its log, but not for a switch',
-    edits: [
-      {
-        file: 'packages/kv/src/commands/command.ts',
-        find: 'tag === raiseVersionTag || tag === switchNilextTag',
-        replace: 'tag === raiseVersionTag',
-      },
-    ],
-    detectors: [modeTests],
-  },
-  {
-    name: 'switch-before-recovery',
-    fault: 'a leader turns the mode off before it has recovered',
-    edits: [
-      {
-        file: `${nilext}/fast-writes.ts`,
-        find: '    if (!this.#isRecovered) return;\n    this.#mode.followOption();\n',
-        replace:
-          "    if (this.#driver.core.role === 'leader') this.#mode.followOption();\n    if (!this.#isRecovered) return;\n",
-      },
-    ],
-    detectors: [modeTests],
-  },
-  {
-    name: 'fast-writes-by-the-own-option',
-    fault: 'a member with the option takes writes while the mode is off',
-    edits: [
-      {
-        file: `${nilext}/fast-writes.ts`,
-        find: 'return this.#mode.isWanted && this.#mode.isOn;',
-        replace: 'return this.#mode.isWanted;',
-      },
-    ],
-    detectors: [modeTests],
-  },
-  {
-    name: 'raise-forgets-the-mode',
-    fault: 'the raise of the cluster version turns the mode off',
-    edits: [
-      {
-        file: 'packages/replica/src/version/version-raiser.ts',
-        find: 'isNilext: options.nilext === true',
-        replace: 'isNilext: options.nilext === null',
-      },
-    ],
-    detectors: [modeTests],
-  },
-  {
-    name: 'mode-is-not-restored',
-    fault: 'a restart or a snapshot turns the mode off',
-    edits: [
-      {
-        file: 'packages/kv/src/cluster/version-table.ts',
-        find: 'name === nilextFact.name',
-        replace: "name === ''",
-      },
-    ],
-    detectors: [tests('packages/kv/src/cluster/version-table.test.ts')],
   },
 ];

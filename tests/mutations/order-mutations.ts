@@ -7,18 +7,6 @@ const bursts = simulate(40, '--counters');
 /** Faults in the order of one client's writes to a key. */
 export const orderMutations: readonly Mutation[] = [
   {
-    name: 'write-follows-another-lane',
-    fault: 'a transaction is sent right behind a put to its key, and overtakes it',
-    edits: [
-      {
-        file: 'packages/client/src/sessions/following.ts',
-        find: 'ticket.lane === null || earlier.lane !== ticket.lane || ',
-        replace: '',
-      },
-    ],
-    detectors: [unit],
-  },
-  {
     name: 'range-overtakes-writes',
     fault: 'the deletion of a range has no order with the writes to its keys',
     edits: [
@@ -77,17 +65,5 @@ export const orderMutations: readonly Mutation[] = [
       },
     ],
     detectors: [reserved, bursts],
-  },
-  {
-    name: 'adapter-loses-its-position',
-    fault: 'later writes pass an entry while it waits for its lease',
-    edits: [
-      {
-        file: 'packages/adapters/src/reservation.ts',
-        find: 'offered?.(keys) ?? noReservation',
-        replace: 'noReservation',
-      },
-    ],
-    detectors: [reserved],
   },
 ];

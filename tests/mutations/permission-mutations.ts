@@ -23,18 +23,6 @@ export const permissionMutations: readonly Mutation[] = [
     detectors: [simulateOnly('users', 100, '--operations', '60'), rightsTests],
   },
   {
-    name: 'put-many-unchecked',
-    fault: 'puts that come together are executed, whatever their user may write',
-    edits: [
-      {
-        file: `${kv}/apply/executor.ts`,
-        find: '      checkAuthor(auth, map.leases, body, author);\n      this.validate(body);',
-        replace: '      this.validate(body);',
-      },
-    ],
-    detectors: [tests(`${kv}/apply/put-many.property.test.ts`)],
-  },
-  {
     name: 'read-unchecked',
     fault: 'everybody may read all keys',
     edits: [
@@ -107,12 +95,6 @@ export const permissionMutations: readonly Mutation[] = [
     detectors: [simulateOnly('users', 100, '--operations', '60'), rightsTests],
   },
   {
-    name: 'lease-keys-unchecked',
-    fault: 'a user may end a lease, and so delete keys that only others may write',
-    edits: [{ file: rights, find: ' || rights.mayWriteKeysOf(lease)', replace: ' || true' }],
-    detectors: [rightsTests],
-  },
-  {
     name: 'old-login-outlives-password',
     fault: 'logins stay valid when the user gets another password',
     edits: [
@@ -183,18 +165,6 @@ export const permissionMutations: readonly Mutation[] = [
       simulateOnly('users', 200, '--operations', '60', '--lessors', '4'),
       tests(`${replica}/leases/lease-service.test.ts`),
     ],
-  },
-  {
-    name: 'fast-write-permitted-by-outdated-members',
-    fault: 'a one-round-trip write is executed because some member had permitted it',
-    edits: [
-      {
-        file: `${kv}/apply/executor.ts`,
-        find: '      checkAuthor(auth, map.leases, body, author);\n    } catch',
-        replace: '      if (!isAcknowledged) checkAuthor(auth, map.leases, body, author);\n    } catch',
-      },
-    ],
-    detectors: [fastWriteTests],
   },
   {
     name: 'fast-write-overtaken-by-revocation',

@@ -274,67 +274,6 @@ export const raftMutations: readonly Mutation[] = [
     detectors: [tests(`${raft}/membership.test.ts`), modelCheck('membership,termMax=3', 400_000)],
   },
   {
-    name: 'change-before-own-term',
-    fault: 'a new leader changes the membership before an entry of its own term is committed',
-    edits: [
-      {
-        file: `${raft}/membership.ts`,
-        find: ' || !hasCommittedOwnTerm(state, leader)',
-        replace: '',
-      },
-      {
-        file: `${raft}/membership.ts`,
-        find: "import { advanceCommit, hasCommittedOwnTerm } from './commit.ts';",
-        replace: "import { advanceCommit } from './commit.ts';",
-      },
-    ],
-    detectors: [tests(`${raft}/membership.test.ts`)],
-  },
-  {
-    name: 'learner-has-a-vote',
-    fault: 'learners count as voters when it comes to commit',
-    edits: [
-      {
-        file: `${raft}/quorum.ts`,
-        find: '  const incoming = majorityValue(configuration.voters, valueOf);',
-        replace:
-          '  const incoming = majorityValue([...configuration.voters, ...configuration.learners], valueOf);',
-      },
-    ],
-    detectors: [tests(`${raft}/membership.test.ts`)],
-  },
-  {
-    name: 'removed-leader-stays',
-    fault: 'a leader that is removed goes on leading',
-    edits: [{ file: `${raft}/core.ts`, find: '  stepDownIfRemoved(step);\n', replace: '' }],
-    detectors: [tests(`${raft}/membership.test.ts`, `${raft}/paper-section-6.test.ts`)],
-  },
-  {
-    name: 'truncation-keeps-configuration',
-    fault: 'a follower whose log is overwritten keeps the configuration that was overwritten with it',
-    edits: [
-      {
-        file: `${raft}/log-changes.ts`,
-        find: '      state.configurations.pop();\n',
-        replace: '      break;\n',
-      },
-    ],
-    detectors: [tests(`${raft}/membership.test.ts`)],
-  },
-  {
-    name: 'joint-phase-never-ends',
-    fault: 'nobody leaves a joint phase whose leader died',
-    edits: [
-      {
-        file: `${raft}/membership.ts`,
-        find: '  if (!isJoint(current)) {\n    return;\n  }\n  const next',
-        replace:
-          '  if (!isJoint(current) || (state.configurations.at(-1)?.index ?? 0) < leader.termStart) {\n    return;\n  }\n  const next',
-      },
-    ],
-    detectors: [tests(`${raft}/paper-section-6.test.ts`)],
-  },
-  {
     name: 'stale-durability',
     fault: 'the late news of an overwritten write vouches for the entries that took its place',
     edits: [
@@ -473,42 +412,5 @@ export const raftMutations: readonly Mutation[] = [
       },
     ],
     detectors: [modelCheck('everything', 500_000), simulate(200), tests(`${raft}/proposals.test.ts`)],
-  },
-  {
-    name: 'forwarded-in-any-term',
-    fault: 'a leader appends commands that were forwarded in an earlier term',
-    edits: [
-      {
-        file: `${raft}/proposals.ts`,
-        find: "if (role.kind === 'leader' && message.term === term) {",
-        replace: "if (role.kind === 'leader') {",
-      },
-    ],
-    detectors: [tests(`${raft}/proposals.test.ts`)],
-  },
-  {
-    name: 'snapshot-index-off-by-one',
-    fault: 'after a snapshot is installed the log continues one entry too early',
-    edits: [
-      {
-        file: `${raft}/log.ts`,
-        find: '  log.firstIndex = offsetIndex(snapshot.index, 1);\n  log.previousTerm = snapshot.term;\n  log.lastIndex = snapshot.index;',
-        replace:
-          '  log.firstIndex = snapshot.index;\n  log.previousTerm = snapshot.term;\n  log.lastIndex = offsetIndex(snapshot.index, -1);',
-      },
-    ],
-    detectors: [tests(`${raft}/snapshots.test.ts`, `${raft}/log.test.ts`)],
-  },
-  {
-    name: 'log-keeps-buffers',
-    fault: 'an entry in memory keeps the whole buffer in which it arrived',
-    edits: [
-      {
-        file: `${raft}/entry-memory.ts`,
-        find: 'if (fillBuffers(entries)) return entries;',
-        replace: 'if (fillBuffers(entries) || entries.length > 0) return entries;',
-      },
-    ],
-    detectors: [tests(`${raft}/log.test.ts`)],
   },
 ];

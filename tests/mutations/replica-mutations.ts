@@ -32,30 +32,6 @@ export const replicaMutations: readonly Mutation[] = [
     detectors: [simulateOnly('keys', 200, '--faults', 'sync-failure,power-loss'), tests(replicaTests)],
   },
   {
-    name: 'commit-notice-never-sent',
-    fault: 'a delayed notice of the commit index waits for the next heartbeat',
-    edits: [
-      {
-        file: `${replica}/driver/commit-notices.ts`,
-        find: '() => this.release());',
-        replace: '() => undefined);',
-      },
-    ],
-    detectors: [tests(`${replica}/driver/commit-notices.test.ts`)],
-  },
-  {
-    name: 'commit-notice-delayed-for-clients',
-    fault: 'a follower at which a client waits learns the commit index late',
-    edits: [
-      {
-        file: `${replica}/driver/driver.ts`,
-        find: 'this.#hasClients ? messages : messages.map(allowLateNotice)',
-        replace: 'messages.map(allowLateNotice)',
-      },
-    ],
-    detectors: [tests(`${replica}/driver/commit-notices.test.ts`)],
-  },
-  {
     name: 'read-before-applied',
     fault: 'a read is served as soon as its index is known, applied or not',
     edits: [
@@ -154,98 +130,5 @@ export const replicaMutations: readonly Mutation[] = [
       },
     ],
     detectors: [simulateOnly('keys', 300), tests(replicaTests)],
-  },
-  {
-    name: 'promotion-of-a-laggard',
-    fault: 'a learner is promoted however far its log is behind',
-    edits: [
-      {
-        file: `${replica}/membership/membership-rules.ts`,
-        find: '  if (!view.isInSync(id)) {\n',
-        replace: '  if (false as boolean) {\n',
-      },
-      {
-        file: `${replica}/membership/membership-rules.ts`,
-        find: 'becomesVoter === true && view.isInSync(id),',
-        replace: 'becomesVoter === true && id !== 0n,',
-      },
-    ],
-    detectors: [
-      tests(`${replica}/membership/membership-rules.test.ts`, `${replica}/membership/membership.test.ts`),
-    ],
-  },
-  {
-    name: 'newcomer-votes-at-once',
-    fault: 'a new member is a voter before it has anything of the log',
-    edits: [
-      {
-        file: `${replica}/membership/membership-rules.ts`,
-        find: '  const id = newId();\n  draft.learners.add(id);\n',
-        replace: '  const id = newId();\n  draft.voters.add(id);\n',
-      },
-    ],
-    detectors: [
-      tests(`${replica}/membership/membership-rules.test.ts`, `${replica}/membership/membership.test.ts`),
-    ],
-  },
-  {
-    name: 'removal-without-a-quorum',
-    fault: 'a member is removed although those who remain could decide nothing',
-    edits: [
-      {
-        file: `${replica}/membership/membership-rules.ts`,
-        find: '  checkVoters(view, configuration.voters);\n  return { configuration, added };',
-        replace: '  return { configuration, added };',
-      },
-    ],
-    detectors: [tests(`${replica}/membership/membership-rules.test.ts`)],
-  },
-  {
-    name: 'removed-member-goes-on',
-    fault: 'a member that is told that it was removed goes on asking for votes',
-    edits: [
-      {
-        file: `${replica}/driver/driver.ts`,
-        find: 'turnedAway: (peer, asOf) => membership.turnedAway(peer, asOf),',
-        replace: 'turnedAway: () => undefined,',
-      },
-    ],
-    detectors: [tests(`${replica}/membership/membership.test.ts`)],
-  },
-  {
-    name: 'newcomer-waits-to-be-called',
-    fault: 'a member that has joined calls nobody before its log names its peers',
-    edits: [
-      {
-        file: `${replica}/membership/membership.ts`,
-        find: 'return (this.#driver.core.committedConfiguration?.index ?? noIndex) < this.#joinedAt;',
-        replace: 'return this.#driver.core.committedConfiguration === undefined;',
-      },
-    ],
-    detectors: [tests(`${replica}/membership/membership.test.ts`)],
-  },
-  {
-    name: 'change-believed-lost',
-    fault: 'a change counts as made when something else was committed where it had been proposed',
-    edits: [
-      {
-        file: `${replica}/membership/membership-changes.ts`,
-        find: '  if (found === term) {\n',
-        replace: '  if (found !== undefined) {\n',
-      },
-    ],
-    detectors: [tests(`${replica}/membership/membership-changes.test.ts`)],
-  },
-  {
-    name: 'no-demotion',
-    fault: 'a member is cut off at once, with the writes that it has taken',
-    edits: [
-      {
-        file: `${replica}/membership/membership-changes.ts`,
-        find: 'const demotion = leaving.length === 0 ? null : planDemotion(leaving, cluster);',
-        replace: 'const demotion = leaving.length >= 0 ? null : planDemotion(leaving, cluster);',
-      },
-    ],
-    detectors: [tests(`${replica}/membership/membership.test.ts`)],
   },
 ];

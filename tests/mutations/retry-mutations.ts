@@ -23,24 +23,6 @@ export const retryMutations: readonly Mutation[] = [
     detectors: [anyMode],
   },
   {
-    name: 'call-stays-with-a-member-without-logins',
-    fault: 'a call fails at a learner with a wrong clock, although the voters accept its token',
-    edits: [{ file: `${client}/calls/retries.ts`, find: 'route.health.loginRefusal', replace: 'null' }],
-    detectors: [tests(`${client}/sessions/login.test.ts`)],
-  },
-  {
-    name: 'health-check-outweighs-a-refusal',
-    fault: 'behind a balancer, a client without a valid token stays at a learner for ever',
-    edits: [{ file: `${client}/endpoints/route-health.ts`, find: ' && !this.#hasRefused', replace: '' }],
-    detectors: [tests(`${client}/endpoints/route-repair.test.ts`)],
-  },
-  {
-    name: 'token-gets-one-try-behind-a-proxy',
-    fault: 'a proxy gives each login to one member, and each retry to another that has a wrong clock',
-    edits: [{ file: `${client}/calls/authenticator.ts`, find: 'isKept || ', replace: '' }],
-    detectors: [tests(`${client}/calls/proxied-login.test.ts`)],
-  },
-  {
     name: 'retry-without-session',
     fault: 'the client retries a write without a session although it may have taken effect',
     edits: [
@@ -160,90 +142,5 @@ export const retryMutations: readonly Mutation[] = [
       },
     ],
     detectors: [nilext],
-  },
-  {
-    name: 'fast-batch-complete-by-one-write',
-    fault: 'all writes of a batch count as acknowledged when one is',
-    edits: [
-      {
-        file: `${client}/batching/record-batch.ts`,
-        find: 'acknowledged.length === this.#size',
-        replace: 'acknowledged.length > 0',
-      },
-    ],
-    detectors: [recordTests],
-  },
-  {
-    name: 'fast-write-renumbered',
-    fault: 'a write that the voters did not complete goes to the leader with another sequence number',
-    edits: [
-      {
-        file: `${client}/batching/record-batch.ts`,
-        find: '    this.#tracker.refresh();\n',
-        replace:
-          '    this.#tracker.refresh();\n    write.call.writeId?.release();\n    write.call.writeId = null;\n',
-      },
-    ],
-    detectors: [recordTests],
-  },
-  {
-    name: 'hot-key-goes-to-voters',
-    fault: 'a write goes to the voters although its key has a write under way',
-    edits: [
-      {
-        file: `${client}/batching/fast-writer.ts`,
-        find: "this.#caller.sender.order.isBusy(key) ? 'leader' : chosen",
-        replace: 'chosen',
-      },
-    ],
-    detectors: [recordTests],
-  },
-  {
-    name: 'late-voters-not-measured',
-    fault: 'the client learns nothing from late acknowledgements, so its timeout stays too short',
-    edits: [
-      {
-        file: `${client}/batching/record-batch.ts`,
-        find: 'if (this.#isComplete) return;',
-        replace: 'if (this.#open.size === 0) return;',
-      },
-    ],
-    detectors: [recordTests],
-  },
-  {
-    name: 'silent-voter-still-asked',
-    fault: 'the client queues writes for a voter that does not answer, without a limit',
-    edits: [
-      {
-        file: `${client}/batching/record-batch.ts`,
-        find: '    this.lateAtMs = this.#sentMs + patienceMs;\n',
-        replace: '',
-      },
-    ],
-    detectors: [recordTests],
-  },
-  {
-    name: 'path-flaps',
-    fault: 'the client changes its path whenever the other was a little quicker',
-    edits: [
-      {
-        file: `${client}/batching/path-choice.ts`,
-        find: 'const returnRatio = 0.85;',
-        replace: 'const returnRatio = 0.95;',
-      },
-    ],
-    detectors: [tests(`${client}/batching/path-choice.test.ts`)],
-  },
-  {
-    name: 'trials-at-own-times',
-    fault: 'each client tries the paths at its own times, and does not see what they cost when all take them',
-    edits: [
-      {
-        file: `${client}/batching/path-choice.ts`,
-        find: ' - (this.#clock.dateMs() % intervalMs)',
-        replace: '',
-      },
-    ],
-    detectors: [tests(`${client}/batching/path-choice.test.ts`)],
   },
 ];

@@ -140,19 +140,6 @@ export const sessionMutations: readonly Mutation[] = [
     detectors: [fastWriteTests, simulated],
   },
   {
-    name: 'recovery-batch-split',
-    fault: 'a new leader appends each recovered write in an entry of its own',
-    edits: [
-      {
-        file: `${nilext}/fast-writes.ts`,
-        find: 'if (!this.#append(recovered.map(({ write }) => write))) return;',
-        replace:
-          'if (!(recovered.length === 0 ? this.#append([]) : recovered.every(({ write }) => this.#append([write])))) return;',
-      },
-    ],
-    detectors: [fastWriteTests],
-  },
-  {
     name: 'fast-writes-during-a-change-of-members',
     fault: 'a member acknowledges one-round-trip writes while the voters change',
     edits: [

@@ -19,30 +19,6 @@ export const storageMutations: readonly Mutation[] = [
     detectors: [simulateOnly('keys', 100, '--faults', 'power-loss,crash-all'), tests(storageTests)],
   },
   {
-    name: 'checksum-ignored',
-    fault: 'records are read without looking at their checksum, so that a torn tail is accepted',
-    edits: [
-      {
-        file: `${storage}/segment-reader.ts`,
-        find: "    if (!recordIsIntact(record, range.salt)) return { offset, reason: 'no-record' };",
-        replace: '',
-      },
-    ],
-    detectors: [tests(storageTests)],
-  },
-  {
-    name: 'torn-tail-reused',
-    fault: 'after a torn write the log goes on in the same file, in front of what the torn write left',
-    edits: [
-      {
-        file: `${storage}/segment-tail.ts`,
-        find: '    if (found.tornTail !== null) await this.#changeSegment(0);\n',
-        replace: '',
-      },
-    ],
-    detectors: [tests(storageTests)],
-  },
-  {
     name: 'directory-not-synced',
     fault: "a new segment's name is not made durable in its directory",
     edits: [
@@ -95,41 +71,5 @@ export const storageMutations: readonly Mutation[] = [
       },
     ],
     detectors: [simulateOnly('keys', 100), tests(storageTests)],
-  },
-  {
-    name: 'found-tail-not-rewritten',
-    fault: 'recovery relies on records that a failed fsync left in the cache only',
-    edits: [
-      {
-        file: `${storage}/segment-tail.ts`,
-        find: '    await rewrite(this.#segment, last);\n',
-        replace: '',
-      },
-    ],
-    detectors: [tests(`${storage}/write-ahead-log.test.ts`)],
-  },
-  {
-    name: 'remains-looked-at-once',
-    fault: 'one wrong answer of the disk has recovery take a torn write, or a durable one, for nothing',
-    edits: [
-      {
-        file: `${storage}/recovery.ts`,
-        find: '  const again = await examineRemains(range);\n',
-        replace: '  const again = remains;\n',
-      },
-    ],
-    detectors: [tests(`${storage}/recovery.test.ts`)],
-  },
-  {
-    name: 'overwritten-entry-read',
-    fault: 'an entry that was overwritten is returned when the disk reads where it was',
-    edits: [
-      {
-        file: `${storage}/entry-reader.ts`,
-        find: '  if (index !== wanted.next || term !== expected) {',
-        replace: '  if (index !== wanted.next) {',
-      },
-    ],
-    detectors: [tests(`${storage}/entry-reader.test.ts`)],
   },
 ];

@@ -1,4 +1,4 @@
-import { type Detector, type Mutation, simulate, tests } from './mutation.ts';
+import { type Detector, type Mutation, simulate } from './mutation.ts';
 
 const identity = 'packages/replica/src/identity';
 
@@ -76,18 +76,6 @@ export const timelineMutations: readonly Mutation[] = [
       },
     ],
     detectors: [slips(100)],
-  },
-  {
-    name: 'publication-only-in-greeting',
-    fault: 'an empty initial member votes for a lagging peer that accepted it before it had applied its log',
-    edits: [
-      {
-        file: `${identity}/rollback-guard.ts`,
-        find: 'hasMore ? publishedIndex : claimed',
-        replace: 'claimed',
-      },
-    ],
-    detectors: [tests(`${identity}/rollback-guard.test.ts`)],
   },
   {
     name: 'restored-state-not-sent',

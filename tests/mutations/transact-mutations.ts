@@ -81,4 +81,16 @@ export const transactMutations: readonly Mutation[] = [
     ],
     detectors: [current],
   },
+  {
+    name: 'reserved-turn-reads-locally',
+    fault: 'an update with a reserved place reads what its member has, and misses an acknowledged write',
+    edits: [
+      {
+        file: 'packages/api/src/concurrency/await-turn.ts',
+        find: 'turns?.hasFailed(id)',
+        replace: 'turns?.has(id)',
+      },
+    ],
+    detectors: [current],
+  },
 ];

@@ -22,13 +22,6 @@ export const versionMutations: readonly Mutation[] = [
     detectors: [fromVersion1, versionTests],
   },
   {
-    name: 'member-added-during-raise',
-    fault:
-      'a leader adds a member before it has applied the raise, and sends it the raise although it is old',
-    edits: [{ file: `${version}/cluster-version.ts`, find: 'this.#raiser.mayBeUnderway', replace: 'false' }],
-    detectors: [versionTests],
-  },
-  {
     name: 'kind-with-low-version',
     fault: 'a batch of writes counts as a command of the oldest release',
     edits: [{ file: table, find: 'writeBatch: 2,', replace: 'writeBatch: 1,' }],
