@@ -68,7 +68,7 @@ export const lockMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/simulator/src/workload/lock-holder.ts',
-        find: '.if(holder.held)',
+        find: ', { held: holder.held }',
         replace: '',
       },
     ],
