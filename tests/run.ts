@@ -1,11 +1,11 @@
 // Runs a suite of tests, for the npm scripts: their shell may be that of Windows. A further argument that begins with a hyphen
 // goes to `node --test`, and any other selects the files that have it in their path.
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { buildCommand } from './runner/built-command.ts';
-import { slowestFiles } from './runner/file-times.ts';
+import { fileTimes } from './runner/file-times.ts';
 import { groupsOf } from './runner/groups.ts';
 import { writeGroups } from './runner/shared-process.ts';
 import { filesOf, suites } from './runner/suites.ts';
@@ -61,5 +61,14 @@ const { status, error } = spawnSync(process.execPath, [...flags, ...entries], {
   stdio: 'inherit',
 });
 if (error !== undefined) throw error;
-if (!hasPattern) console.log(`\nThe slowest files:\n${slowestFiles(directory, 15).join('\n')}`);
+if (!hasPattern) {
+  const times = fileTimes(directory);
+  const record = join(cache, `${name}-times.txt`);
+  writeFileSync(record, `${times.join('\n')}\n`);
+  const cpuSeconds = Math.round(times.reduce((sum, line) => sum + Number.parseFloat(line), 0));
+  console.log(
+    `\nThe files took ${cpuSeconds} s of CPU. ${relative(root, record)} has all; these took the most:`,
+  );
+  console.log(times.slice(0, 15).join('\n'));
+}
 process.exitCode = status ?? 1;

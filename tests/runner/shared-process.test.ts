@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { TemporaryDirectory } from '../system/harness/temporary-directory.ts';
-import { slowestFiles } from './file-times.ts';
+import { fileTimes, timesSoFar } from './file-times.ts';
 import { writeGroups } from './shared-process.ts';
 
 test('a group fails if one of its files exits early, also with 0', async () => {
@@ -46,5 +46,12 @@ test("a failed test reports the logs of its members, and not an earlier test's",
   const { stdout } = spawnSync(process.execPath, [group], { env, encoding: 'utf8' });
   assert.match(stdout, /the member of a test that fails/);
   assert.doesNotMatch(stdout, /the member of a test that passes/);
-  assert.match(slowestFiles(groups, 5).join('\n'), /^ +[\d.]+ s {2}.*members\.mjs$/);
+  assert.match(fileTimes(groups).join('\n'), /^ +[\d.]+ s of CPU +[\d.]+ s {2}.*members\.mjs$/);
+});
+
+test('the CPU time includes that of child processes', { skip: process.platform !== 'linux' }, () => {
+  const [before, own] = [timesSoFar(), process.cpuUsage()];
+  spawnSync(process.execPath, ['--eval', 'while (process.cpuUsage().user < 100_000);']);
+  const { user, system } = process.cpuUsage(own);
+  assert(timesSoFar().cpuMs - before.cpuMs - (user + system) / 1000 >= 80);
 });

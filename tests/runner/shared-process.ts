@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, describe, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { forgetEndedMembers, memberLogs } from '../system/harness/member-logs.ts';
-import { noteTime } from './file-times.ts';
+import { noteTime, timesSoFar } from './file-times.ts';
 
 /** Writes a test file for each group, which runs the files of the group. Returns their paths, which sort like the groups. */
 export function writeGroups(groups: readonly (readonly string[])[], directory: string): string[] {
@@ -35,14 +35,14 @@ export async function loadInTurn(files: readonly string[], directory: string): P
     process.exitCode ||= 1;
   });
   for (const file of files) {
-    const startMs = performance.now();
+    const start = timesSoFar();
     await describe(file, async () => {
       afterEach((context) => reportMembers(context as TestContext));
       await import(pathToFileURL(file).href);
       // Node.js would write the cache at the exit, and until then other processes would compile the same files.
       flushCompileCache();
     });
-    noteTime(directory, file, performance.now() - startMs);
+    noteTime(directory, file, start);
     ended += 1;
   }
 }
