@@ -76,7 +76,7 @@ export function parseSimulateOptions(argv: readonly string[]): SimulateOptions {
       'tell the story of each run; "detail" adds messages, disk operations and calls',
     )
     .option('--json', 'print the outcome as one JSON object')
-    .option('--keep-going', 'name each seed with a violation in one line, and go on')
+    .option('--keep-going', 'name each seed with a violation and its replay, and go on')
     .option('--no-shrink', 'do not look for a smaller run with the same violation');
   for (const { flag, help } of features)
     command.option(`--${flag}`, help).option(`--no-${flag}`, 'not even if the seed draws it');

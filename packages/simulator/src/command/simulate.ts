@@ -54,7 +54,7 @@ export async function simulate(options: SimulateOptions, streams: Streams): Prom
     }
     failed.push({ seed, violation });
     streams.progress.write(
-      `seed ${seed} violates ${violation.property}: ${violation.explanation.split('\n')[0]}\n`,
+      `seed ${seed} violates ${violation.property}: ${violation.explanation.split('\n')[0]}\n  replay: ${replayOf(seed, options, options.choices)}\n`,
     );
   }
   bar.clear();
@@ -71,6 +71,12 @@ export async function simulate(options: SimulateOptions, streams: Streams): Prom
 
 function planOf(seed: number, { scenario }: SimulateOptions, choices: PlanChoices): RunPlan {
   return scenario === null ? drawPlan(seed, choices) : findScenario(scenario).plan(seed);
+}
+
+function replayOf(seed: number, { scenario }: SimulateOptions, choices: PlanChoices): string {
+  return scenario === null
+    ? replayCommand(seed, choices)
+    : `npm run simulate -- --scenario ${scenario} --start ${seed} --seeds 1 --trace`;
 }
 
 async function reportViolation(
@@ -90,10 +96,7 @@ async function reportViolation(
   const detailed =
     shrunk !== null && story.trace.length <= detailMaxLines ? await runPlan(plan, 'detail') : story;
   const told = detailed.trace.length <= detailMaxLines ? detailed : story;
-  const replay =
-    options.scenario === null
-      ? replayCommand(seed, choices)
-      : `npm run simulate -- --scenario ${options.scenario} --start ${seed} --seeds 1 --trace`;
+  const replay = replayOf(seed, options, choices);
   if (options.json) {
     const { violation, trace } = told;
     streams.out.write(
