@@ -3,7 +3,7 @@
  * its slowest files. Add one here if the run had to wait for it.
  */
 export const slowFiles: readonly string[] = [
-  'tests/system/one-package.long.test.ts',
+  'tests/system/installations.long.test.ts',
   'packages/simulator/src/scenarios/scenarios.long.test.ts',
   'packages/simulator/src/run/run-plan.long.test.ts',
   'tests/system/rolling-upgrade.long.test.ts',
@@ -23,5 +23,4 @@ export const slowFiles: readonly string[] = [
   'tests/system/elections.long.test.ts',
   'tests/system/bad-start.test.ts',
   'tests/system/membership.test.ts',
-  'tests/tidy.test.ts',
 ];

@@ -4,10 +4,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { groupsOf } from './groups.ts';
 import { slowFiles } from './slow-files.ts';
-import { filesOf, suites } from './suites.ts';
+import { filesOf, suites, tidyFile } from './suites.ts';
 
 const root = join(import.meta.dirname, '../..');
-const filesBySuite = ['quick', 'system', 'secure', 'long'].map((name) => filesOf(suites[name], root));
+const filesBySuite = ['quick', 'system', 'secure', 'long', 'extra'].map((name) =>
+  filesOf(suites[name], root),
+);
 
 test('the suites of CI run every test file once, and the properties twice', () => {
   const all = globSync('{packages,tests,benchmarks,release,deploy}/**/*.test.ts', {
@@ -15,7 +17,10 @@ test('the suites of CI run every test file once, and the properties twice', () =
     exclude: ['**/node_modules', '**/dist'],
   }).map((file) => file.replaceAll('\\', '/'));
   const expected = [...all, ...all.filter((file) => file.endsWith('.property.test.ts'))];
-  assert.deepEqual(filesBySuite.flatMap((files) => groupsOf(files).flat()).sort(), expected.sort());
+  assert.deepEqual(
+    [tidyFile, ...filesBySuite.flatMap((files) => groupsOf(files).flat())].sort(),
+    expected.sort(),
+  );
 });
 
 test('the slow files exist, and start first', () => {

@@ -1,4 +1,5 @@
 import { globSync } from 'node:fs';
+import { extraTopics } from './extra-topics.ts';
 
 /** Test files that run with the same settings. */
 export type Suite = {
@@ -13,6 +14,9 @@ export type Suite = {
 
 const folders = '{packages/*/src,tests,benchmarks/src,release}';
 const longFiles = `${folders}/**/*.long.test.ts`;
+const extraFiles = extraTopics.flatMap(({ tests }) => tests);
+/** `npm run lint` runs it. */
+export const tidyFile = 'tests/tidy.test.ts';
 const containerFiles = 'tests/containers/*.test.ts';
 
 /** Their clusters take the security from the suite. Other suites have enough clusters without it, so these files run only once. */
@@ -39,7 +43,7 @@ const systemFiles = [
 export const suites: Readonly<Record<string, Suite>> = {
   quick: {
     files: [`${folders}/**/*.test.ts`],
-    except: [longFiles, ...secureFiles, ...systemFiles],
+    except: [longFiles, tidyFile, ...secureFiles, ...systemFiles],
     concurrency: 4,
     timeoutMinutes: 10,
     variables: {},
@@ -60,11 +64,12 @@ export const suites: Readonly<Record<string, Suite>> = {
   },
   long: {
     files: [longFiles, 'packages/*/src/**/*.property.test.ts'],
-    except: secureFiles,
+    except: [...secureFiles, ...extraFiles],
     concurrency: 4,
     timeoutMinutes: 30,
     variables: { QUORATE_PROPERTY_RUNS: '600' },
   },
+  extra: { files: extraFiles, except: [], concurrency: 4, timeoutMinutes: 30, variables: {} },
   containers: { files: [containerFiles], except: [], concurrency: 1, timeoutMinutes: 30, variables: {} },
 };
 

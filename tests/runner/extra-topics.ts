@@ -1,0 +1,96 @@
+import { spawnSync } from 'node:child_process';
+import { matchesGlob } from 'node:path/posix';
+
+/** Tests that are costly, and that only a change to few files is likely to break. All paths are patterns from the root. */
+export type ExtraTopic = {
+  readonly name: string;
+  readonly tests: readonly string[];
+  /** A change to one of these, or to the tests, makes a plain `.ci/run` run the tests. */
+  readonly sources: readonly string[];
+};
+
+const build = ['package.json', 'package-lock.json', 'bin/**', 'release/*.{ts,js,json}'];
+
+export const extraTopics: readonly ExtraTopic[] = [
+  {
+    name: 'packaging',
+    tests: ['tests/system/{installations,packages}.long.test.ts', 'tests/deploy/installation.long.test.ts'],
+    sources: [
+      ...build,
+      '.npmrc',
+      'tsconfig*.json',
+      'packages/*/{package.json,tsconfig*.json,bin/**}',
+      'deploy/{debian,executable}/**',
+      'docs/getting-started/install.md',
+      'tests/deploy/{boot-host.sh,private-host.ts}',
+      'tests/system/harness/{installed-package,first-steps,runtimes}.ts',
+    ],
+  },
+  {
+    name: 'Windows',
+    tests: ['tests/system/windows.long.test.ts'],
+    sources: [
+      ...build,
+      'packages/storage/src/{node-*,data-directory*,direct-file*}',
+      'packages/cli/src/command-line/up/**',
+      'tests/system/harness/wine.ts',
+    ],
+  },
+  {
+    name: 'Kubernetes',
+    tests: ['tests/deploy/{chart,kubernetes}.long.test.ts'],
+    sources: [
+      'deploy/{helm,kubernetes,monitoring}/**',
+      'packages/server/src/lifecycle/{discovery,joining}/**',
+      'docs/operating/{restore,upgrades}.md',
+      'docs/guides/embedded-deployment.md',
+      'tests/deploy/harness/**',
+    ],
+  },
+  {
+    name: 'outside judges',
+    tests: ['tests/judges/*.test.ts'],
+    sources: [
+      'packages/grpc/src/**',
+      'packages/protocol/proto/**',
+      'packages/server/src/fronts/grpc/**',
+      'packages/backup/src/etcd/**',
+      'packages/cli/src/command-line/migrate/**',
+      'tests/judges/**',
+    ],
+  },
+  {
+    name: 'browser',
+    tests: ['tests/{console,playground}/*.test.ts', 'tests/system/documentation-site.long.test.ts'],
+    sources: [
+      'packages/{console,playground}/**',
+      'packages/api/src/{browse,reports}/**',
+      'packages/server/src/fronts/http/**',
+      'docs/{.vitepress,typedoc}/**',
+      'tests/{console,playground}/**',
+      'tests/system/harness/chromium.ts',
+    ],
+  },
+];
+
+/** The first of these paths that calls for the tests of a topic. A unit test beside a source does not. */
+export function causeOf({ tests, sources }: ExtraTopic, changed: readonly string[]): string | undefined {
+  const isIn = (patterns: readonly string[], path: string): boolean =>
+    patterns.some((pattern) => matchesGlob(withoutDots(path), withoutDots(pattern)));
+  return changed.find((path) => isIn(tests, path) || (isIn(sources, path) && !path.endsWith('.test.ts')));
+}
+
+/** A wildcard does not match a name that begins with a dot. */
+function withoutDots(path: string): string {
+  return path.replaceAll(/(?<=^|[/{,])\./g, '_');
+}
+
+/** The files in which the checkout at `root` differs from a commit, whether committed or not. Null if git lacks the commit. */
+export function changedSince(commit: string, root: string): string[] | null {
+  const lists = [
+    ['diff', '-z', '--name-only', '--no-renames', `${commit}^{commit}`, '--'],
+    ['ls-files', '-z', '--others', '--exclude-standard'],
+  ].map((args) => spawnSync('git', args, { cwd: root, encoding: 'utf8' }));
+  if (lists.some(({ status }) => status !== 0)) return null;
+  return lists.flatMap(({ stdout }) => stdout.split('\0').filter((path) => path !== ''));
+}
