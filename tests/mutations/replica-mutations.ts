@@ -96,6 +96,21 @@ export const replicaMutations: readonly Mutation[] = [
     detectors: [simulate(10, '--scenario', 'pipelined-writes')],
   },
   {
+    name: 'batch-skips-a-write',
+    fault: 'a batch leaves out a write that it cannot take, and takes later ones',
+    edits: [
+      {
+        file: `${replica}/driver/pending-writes.ts`,
+        find: '      ) {\n        break;',
+        replace: '      ) {\n        continue;',
+      },
+    ],
+    detectors: [
+      tests(`${replica}/driver/pending-writes.test.ts`),
+      simulate(10, '--scenario', 'pipelined-writes'),
+    ],
+  },
+  {
     name: 'pipeline-in-two-batches',
     fault: 'the rest of a pipeline is proposed while its first part may still be lost',
     edits: [
