@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { costlyFiles } from './costly-files.ts';
 import { groupsOf } from './groups.ts';
 import { slowFiles } from './slow-files.ts';
 import { filesOf, suites, tidyFile } from './suites.ts';
@@ -23,8 +24,8 @@ test('the suites of CI run every test file once, and the properties twice', () =
   );
 });
 
-test('the slow files exist, and start first', () => {
-  for (const file of slowFiles) assert(existsSync(join(root, file)), `${file} is gone`);
+test('the listed files exist, and the slow ones start first', () => {
+  for (const file of [...slowFiles, ...costlyFiles]) assert(existsSync(join(root, file)), `${file} is gone`);
   const [first, second] = slowFiles;
   assert.deepEqual(groupsOf(['a.long.test.ts', 'b.test.ts', 'c.test.ts', second, first]), [
     [first],

@@ -1,4 +1,5 @@
 import { globSync } from 'node:fs';
+import { costlyFiles } from './costly-files.ts';
 import { extraTopics } from './extra-topics.ts';
 
 /** Test files that run with the same settings. */
@@ -26,7 +27,7 @@ const secureFiles = [
   'tests/system/{lease-commands,leases.long,membership,membership.long,self-repair,snapshots,watch}.test.ts',
 ];
 
-/** They start processes, need other programs or run whole simulations. The test of the README's path stays in `npm test`. */
+/** They start processes, need other programs, run whole simulations or are costly. The test of the README's path stays in `npm test`. */
 const systemFiles = [
   'tests/system/!(readme|every-block).test.ts',
   'tests/compatibility/*.test.ts',
@@ -37,6 +38,7 @@ const systemFiles = [
   'packages/kv/src/snapshot/snapshot-stream.test.ts',
   'packages/server/src/fronts/memcached/memcached-twin.test.ts',
   'packages/storage/src/{data-directory,node-file-system,process-death}.test.ts',
+  ...costlyFiles,
 ];
 
 /** Every test file belongs to one suite. Only the properties run twice, the second time with more cases. */
