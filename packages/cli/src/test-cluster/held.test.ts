@@ -46,7 +46,14 @@ const clientWrites: Writes = {
   delete: [(c, o) => c.delete('n', { ...o, previous: true }), (c, o) => c.delete('new', o)],
   deleteRange: [(c, o) => c.deleteRange({ prefix: '' }, { ...o, previous: true })],
   putMany: [(c, o, lease) => c.putMany(entries(128), { ...o, lease }), (c, o) => c.putMany(entries(129), { ...o, chunked: true })],
-  transact: [(c, o) => c.transact((tx) => tx.increment('n'), o)],
+  transact: [
+    (c, o) => c.transact((tx) => tx.increment('n'), o),
+    (c, o) => c.transact((tx) => tx.increment('n', 2, o)),
+    (c, o) => c.transact((tx) => entries(128).forEach(([key, value]) => tx.put(key, value, { held: o.held && { ...o.held } }))),
+    (c, o) => c.transact((tx) => tx.delete('n', o)),
+    (c, o) => c.transact((tx) => c.values('').in(tx).put('n', 2, o)),
+    (c, o) => c.transact((tx) => c.values('').in(tx).delete('n', o)),
+  ],
   transaction: [
     (c, o) => c.transaction().then(operation.put('n', '2'), operation.get('n')).commit(o),
     (c, o) => c.transaction().if(missing('n')).then(operation.put('n', '2')).else(operation.delete('n')).commit(o),
@@ -178,12 +185,4 @@ test('a new client obeys `held` in expire, before it knows the version of the cl
       await assert.rejects(client.expire(key, 600, { held: lock.held }), { code: 'not-owner' });
     }
     assert.deepEqual(await cluster.client.leases(), []);
-  }));
-
-test('a typed put in a transaction says where `held` belongs', (t) =>
-  withTestCluster(options, async ({ client }) => {
-    const warn = t.mock.method(process, 'emitWarning', () => undefined);
-    const given = { held: (await client.lock('lock')).held, ttlSeconds: 60 };
-    await client.transact((tx) => client.values('').in(tx).put('k', 1, given));
-    assert.match(String(warn.mock.calls[0]?.arguments[0]), /ignores the option held\. Give it to transact/);
   }));

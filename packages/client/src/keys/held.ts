@@ -6,21 +6,25 @@ import { type NameList, OptionNames } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { Comparison } from './compare.ts';
 
-/** The options of every call that writes keys. */
-export type WriteOptions = CallOptions & {
+/** The option of the writes of a `Tx`, which every other write has too. */
+export type HeldOptions = {
   /** The `held` of a lock, a leadership or a job's run. If that is lost, nothing is written, and the call rejects with `not-owner`. */
   readonly held?: Comparison | undefined;
 };
 
-export const writeNames: NameList<WriteOptions> = {
+/** The options of every call that writes keys. */
+export type WriteOptions = CallOptions & HeldOptions;
+
+export const heldNames: NameList<HeldOptions> = {
   held: {
     findNestedProblem: (where, path, value) =>
       (value as Partial<Comparison>).wire === undefined
         ? `${where}: ${path} must be the \`held\` of a lock or a leadership`
         : null,
   },
-  ...callNames,
 };
+
+export const writeNames: NameList<WriteOptions> = { ...heldNames, ...callNames };
 
 /** The options of a write that has none of its own. */
 export const writeOptions = new OptionNames<WriteOptions>(writeNames);

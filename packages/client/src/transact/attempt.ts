@@ -1,6 +1,9 @@
 import { Buffer } from 'node:buffer';
+import { isDeepStrictEqual } from 'node:util';
 import { decodeText, toBytes } from '../bytes.ts';
 import type { Clock } from '../clock.ts';
+import type { Comparison } from '../keys/compare.ts';
+import type { HeldOptions } from '../keys/held.ts';
 import { fromWireRange, type KeyRange, nextKey, toWireRange, type WireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { type IncrementOptions, operation, toIncrementRequest } from '../keys/operation.ts';
@@ -20,6 +23,8 @@ export type TxRangeOptions = Pick<RangeOptions, 'limit' | 'keysOnly' | 'order' |
 export class Attempt {
   readonly snapshot: SnapshotReader;
   readonly reads = new ReadSet();
+  /** The `held` of its writes, each once. The whole commit depends on them. */
+  readonly guards: Comparison[] = [];
   readonly #writes: WriteSet;
   #pendingReads = 0;
   #hasEnded = false;
@@ -48,6 +53,12 @@ export class Attempt {
     } finally {
       this.#hasEnded = true;
     }
+  }
+
+  guard(options: HeldOptions | null): void {
+    const held = options?.held;
+    if (isGiven(held) && !this.guards.some(({ wire }) => isDeepStrictEqual(wire, held.wire)))
+      this.guards.push(held);
   }
 
   async get(key: Uint8Array): Promise<KeyValue | null> {

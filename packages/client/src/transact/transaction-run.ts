@@ -104,7 +104,7 @@ export class TransactionRun {
       if (made === null) continue;
       const { result, writes } = made;
       // A transaction that only reads takes place at its snapshot, so it cannot conflict.
-      if (writes.length === 0) return await this.#checkGuards().then(() => result);
+      if (writes.length === 0) return await this.#checkGuards(attempt).then(() => result);
       // No queue helps a function that has changed its own reads, and its next run would wait for itself there.
       const mayQueue =
         attempt.snapshot.state !== null &&
@@ -125,7 +125,7 @@ export class TransactionRun {
         return result;
       }
       this.#checkOwnWrites(attempt.reads.changedBy(direct, this.#caller), number);
-      await this.#checkGuards();
+      await this.#checkGuards(attempt);
       // An update that has lost its place would overwrite later ones.
       if (isLast || this.#update?.entry.names.length === 0) throw await this.#conflict(attempt, number);
       if (turn.isQueued) state = await turn.reach(attempt.reads.keys, this.#call, () => this.#keepsWaiting());
@@ -213,7 +213,7 @@ export class TransactionRun {
     const conditions = reads.comparisons(snapshot.state?.revision ?? 0, mayCount);
     if (conditions === null) throw tooLarge(attempt, writes, mayCount);
     const { request } = toTxnRequest({
-      conditions: [...conditions, ...this.#guards],
+      conditions: [...conditions, ...this.#guards, ...attempt.guards],
       success: writes.map((write) => write.operation),
     });
     const call = {
@@ -234,9 +234,8 @@ export class TransactionRun {
     }
   }
 
-  async #checkGuards(): Promise<void> {
-    const [held] = this.#guards;
-    if (held !== undefined) await checkHeld(this.#caller, held, this.#call);
+  async #checkGuards({ guards }: Attempt): Promise<void> {
+    for (const held of [...this.#guards, ...guards]) await checkHeld(this.#caller, held, this.#call);
   }
 }
 

@@ -1,5 +1,6 @@
 import { type Bytes, toBytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
+import { heldNames, type HeldOptions } from '../keys/held.ts';
 import { checkRangeCall, insteadOfPrefix, type KeyRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import {
@@ -14,7 +15,7 @@ import type { Attempt, TxRangeOptions } from './attempt.ts';
 import { toKeyText } from './key-text.ts';
 
 /** The options of a put in a transaction. */
-export type TxPutOptions = Omit<PutOptions, 'previous'> & ExpiringPutOptions;
+export type TxPutOptions = Omit<PutOptions, 'previous'> & ExpiringPutOptions & HeldOptions;
 
 const forAll = 'Give it to transact, as its second argument.';
 export const insteadInTx = {
@@ -24,22 +25,22 @@ export const insteadInTx = {
   revision: 'A transaction reads at its own revision.',
 };
 
-export const notesInTx = { held: forAll };
+const adviceForKey = {
+  instead: { ...insteadInTx, prefix: 'Use tx.range({ prefix }).' },
+  spellings: insteadOfPrefix.spellings,
+};
 
 export const txOptions = {
-  none: new OptionNames<object>(
-    {},
-    {
-      instead: { ...insteadInTx, prefix: 'Use tx.range({ prefix }).' },
-      notes: notesInTx,
-      spellings: insteadOfPrefix.spellings,
-    },
-  ),
+  none: new OptionNames<object>({}, adviceForKey),
+  delete: new OptionNames<HeldOptions>(heldNames, adviceForKey),
   put: new OptionNames<TxPutOptions>(
-    { ttlSeconds: true, lease: true, keepLease: true },
-    { instead: insteadInTx, notes: notesInTx },
+    { ttlSeconds: true, lease: true, keepLease: true, ...heldNames },
+    { instead: insteadInTx },
   ),
-  increment: new OptionNames<IncrementOptions>(incrementNames, { instead: insteadInTx, notes: notesInTx }),
+  increment: new OptionNames<IncrementOptions & HeldOptions>(
+    { ...incrementNames, ...heldNames },
+    { instead: insteadInTx },
+  ),
   range: new OptionNames<TxRangeOptions>(
     { limit: true, keysOnly: true, order: ['ascending', 'descending'], pageSize: true },
     { instead: insteadInTx },
@@ -65,7 +66,7 @@ export function attemptOf(tx: Tx, caller: Caller): Attempt {
  * What the function of `QuorateClient.transact` reads and writes with. Reads see one snapshot, and the writes of the transaction
  * itself. An entry that it has written has 0 for its revisions and its version, and no lease for `ttlSeconds` yet.
  *
- * Writes take effect together, when the function has returned. They need not be awaited.
+ * Writes take effect together, when the function has returned. They need not be awaited. A `held` that is given to one of them guards all.
  */
 export class Tx {
   readonly #attempt: Attempt;
@@ -94,21 +95,25 @@ export class Tx {
   /** Sets the value of a key. */
   put(key: Bytes, value: Bytes, options: TxPutOptions = {}): void {
     txOptions.put.check('tx.put', options, arguments[3]);
-    this.#attempt.put(copyOf(key), copyOf(value), options);
+    const { held: _held, ...put } = { ...options };
+    this.#attempt.put(copyOf(key), copyOf(value), put);
+    this.#attempt.guard(options);
   }
 
   /** Deletes a key, if it exists. */
-  delete(key: Bytes): void {
-    txOptions.none.check('tx.delete', arguments[1], arguments[2]);
+  delete(key: Bytes, options: HeldOptions = {}): void {
+    txOptions.delete.check('tx.delete', options, arguments[2]);
     this.#attempt.delete(copyOf(key));
+    this.#attempt.guard(options);
   }
 
   /**
    * Like `QuorateClient.increment`, but it reads the key, so a change by others is a conflict. If you do not await it, its refusal
    * fails the transaction.
    */
-  increment(key: Bytes, by = 1, options: IncrementOptions = {}): Promise<number> {
+  increment(key: Bytes, by = 1, options: IncrementOptions & HeldOptions = {}): Promise<number> {
     txOptions.increment.check('tx.increment', options, arguments[3]);
+    this.#attempt.guard(options);
     return this.#attempt.increment(copyOf(key), by, options);
   }
 }

@@ -1,9 +1,10 @@
 import { toBytes } from '../bytes.ts';
+import { heldNames, type HeldOptions } from '../keys/held.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { isGiven, OptionNames } from '../options/option-names.ts';
 import type { QuorateError } from '../quorate-error.ts';
 import type { Attempt, TxRangeOptions } from '../transact/attempt.ts';
-import { insteadInTx, notesInTx, type TxPutOptions, txOptions } from '../transact/tx.ts';
+import { insteadInTx, type TxPutOptions, txOptions } from '../transact/tx.ts';
 import { isBranch } from './json-trees.ts';
 import { checkText } from './key-names.ts';
 import { insteadOfRange } from './live.ts';
@@ -21,8 +22,8 @@ export type TxValuePutOptions = TxPutOptions & {
 };
 
 const putOptions = new OptionNames<TxValuePutOptions>(
-  { ttlSeconds: true, lease: true, keepLease: true, asInput: true },
-  { instead: insteadInTx, notes: notesInTx },
+  { ttlSeconds: true, lease: true, keepLease: true, asInput: true, ...heldNames },
+  { instead: insteadInTx },
 );
 
 const listOptions = new OptionNames<TxListOptions>(
@@ -57,7 +58,8 @@ export class TxValues<Input = unknown, Output = Input> {
   put(key: string, value: Input, options: TxValuePutOptions = {}): Promise<void> {
     putOptions.check('values.put', options, arguments[3]);
     const whole = this.#whole(key);
-    const { asInput, ...rest } = { ...options };
+    const { asInput, held, ...rest } = { ...options };
+    this.#attempt.guard({ held });
     const readings = asInput === true ? undefined : readingsOf.get(this.#attempt);
     const reading = (isBranch(value) ? readings?.get(value) : undefined) ?? readings?.get(whole);
     const encode = async (): Promise<Uint8Array> =>
@@ -66,9 +68,10 @@ export class TxValues<Input = unknown, Output = Input> {
   }
 
   /** Deletes a key, if it exists. */
-  delete(key: string): void {
-    txOptions.none.check('values.delete', arguments[1], arguments[2]);
+  delete(key: string, options: HeldOptions = {}): void {
+    txOptions.delete.check('values.delete', options, arguments[2]);
     this.#attempt.delete(toBytes(this.#whole(key)));
+    this.#attempt.guard(options);
   }
 
   /** Reads all values in the order of their keys, like `Tx.range`. */
