@@ -292,6 +292,7 @@ function msOf(time: Time): number {
  */
 function resetClocks({ role, election }: State, nowMs: number): void {
   election.elapsedTicks = 0;
+  election.timeoutTicks = electionTimeoutTicks;
   if (election.promisedUntilMs !== null && election.promisedUntilMs <= nowMs) election.promisedUntilMs = 0;
   if (role.kind !== 'leader') return;
   role.heartbeatElapsedTicks = 0;
