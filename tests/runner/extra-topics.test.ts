@@ -18,7 +18,8 @@ test('a change calls for the topics that it can break', () => {
     ['packages/grpc/src/index.ts', ['outside judges']],
     ['packages/grpc/src/index.test.ts', []],
     ['docs/.vitepress/navigation.ts', ['browser']],
-    ['packages/raft/src/core.ts', []],
+    ['packages/raft/src/core.ts', ['model checkers']],
+    ['packages/replica/src/driver/driver.ts', []],
   ]) {
     const due = extraTopics.filter((topic) => causeOf(topic, ['LICENSE', path]) === path);
     assert.deepEqual(

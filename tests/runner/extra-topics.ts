@@ -9,14 +9,21 @@ export type ExtraTopic = {
   readonly sources: readonly string[];
 };
 
+/** The suite `long` runs it for the latest release, and the suite `extra` for the others. */
+export const rollingUpgradeFile = 'tests/system/rolling-upgrade.long.test.ts';
+
 const build = ['package.json', 'package-lock.json', 'bin/**', 'release/*.{ts,js,json}'];
 
 export const extraTopics: readonly ExtraTopic[] = [
   {
     name: 'packaging',
-    tests: ['tests/system/{installations,packages}.long.test.ts', 'tests/deploy/installation.long.test.ts'],
+    tests: [
+      'tests/system/{installations,packages,user-tools}.long.test.ts',
+      'tests/deploy/installation.long.test.ts',
+    ],
     sources: [
       ...build,
+      'packages/{protocol/src/realms,client/src/clock}.ts',
       '.npmrc',
       'tsconfig*.json',
       'packages/*/{package.json,tsconfig*.json,bin/**}',
@@ -70,6 +77,40 @@ export const extraTopics: readonly ExtraTopic[] = [
       'tests/{console,playground}/**',
       'tests/system/harness/chromium.ts',
     ],
+  },
+  {
+    name: 'rolling upgrades from older releases',
+    tests: [rollingUpgradeFile],
+    sources: [
+      'release/released.txt',
+      'packages/protocol/{proto/**,command-fields.txt}',
+      'packages/replica/src/{version,identity}/**',
+      'packages/server/src/network/peer/**',
+      'packages/backup/src/format/**',
+      'tests/system/harness/release-*.ts',
+    ],
+  },
+  {
+    name: 'model checkers',
+    tests: ['packages/simulator/src/{model-checker,write-order}/*.long.test.ts'],
+    sources: [
+      'packages/raft/src/**',
+      'packages/replica/src/nilext/**',
+      'packages/simulator/src/{model-checker,write-order}/**',
+    ],
+  },
+  {
+    name: 'tests of the simulator itself',
+    tests: ['packages/simulator/src/run/run-plan.long.test.ts', 'tests/mutations/mutations.long.test.ts'],
+    sources: [
+      'packages/simulator/src/{plan,run,workload,linearizability}/**',
+      'tests/mutations/{detect,trial,apply-mutation}.ts',
+    ],
+  },
+  {
+    name: 'soak and benchmark tools',
+    tests: ['tests/soak/**/*.long.test.ts', 'tests/system/bench.long.test.ts'],
+    sources: ['tests/soak/**', 'packages/bench/src/**', 'packages/cli/src/command-line/bench/**'],
   },
 ];
 

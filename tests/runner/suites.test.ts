@@ -3,6 +3,7 @@ import { existsSync, globSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { costlyFiles } from './costly-files.ts';
+import { rollingUpgradeFile } from './extra-topics.ts';
 import { groupsOf } from './groups.ts';
 import { slowFiles } from './slow-files.ts';
 import { filesOf, suites, tidyFile } from './suites.ts';
@@ -12,12 +13,12 @@ const filesBySuite = ['quick', 'system', 'secure', 'long', 'extra'].map((name) =
   filesOf(suites[name], root),
 );
 
-test('the suites of CI run every test file once, and the properties twice', () => {
+test('the suites of CI run every test file once, and the properties and the rolling upgrade twice', () => {
   const all = globSync('{packages,tests,benchmarks,release,deploy}/**/*.test.ts', {
     cwd: root,
     exclude: ['**/node_modules', '**/dist'],
   }).map((file) => file.replaceAll('\\', '/'));
-  const expected = [...all, ...all.filter((file) => file.endsWith('.property.test.ts'))];
+  const expected = [...all, rollingUpgradeFile, ...all.filter((file) => file.endsWith('.property.test.ts'))];
   assert.deepEqual(
     [tidyFile, ...filesBySuite.flatMap((files) => groupsOf(files).flat())].sort(),
     expected.sort(),

@@ -1,6 +1,6 @@
 import { globSync } from 'node:fs';
 import { costlyFiles } from './costly-files.ts';
-import { extraTopics } from './extra-topics.ts';
+import { extraTopics, rollingUpgradeFile } from './extra-topics.ts';
 
 /** Test files that run with the same settings. */
 export type Suite = {
@@ -41,7 +41,7 @@ const systemFiles = [
   ...costlyFiles,
 ];
 
-/** Every test file belongs to one suite. Only the properties run twice, the second time with more cases. */
+/** Every test file belongs to one suite. Only the properties run twice, with more cases, and the rolling upgrade, with other releases. */
 export const suites: Readonly<Record<string, Suite>> = {
   quick: {
     files: [`${folders}/**/*.test.ts`],
@@ -66,12 +66,18 @@ export const suites: Readonly<Record<string, Suite>> = {
   },
   long: {
     files: [longFiles, 'packages/*/src/**/*.property.test.ts'],
-    except: [...secureFiles, ...extraFiles],
+    except: [...secureFiles, ...extraFiles.filter((files) => files !== rollingUpgradeFile)],
     concurrency: 4,
     timeoutMinutes: 30,
-    variables: { QUORATE_PROPERTY_RUNS: '600' },
+    variables: { QUORATE_PROPERTY_RUNS: '600', QUORATE_TEST_RELEASES: 'latest' },
   },
-  extra: { files: extraFiles, except: [], concurrency: 4, timeoutMinutes: 30, variables: {} },
+  extra: {
+    files: extraFiles,
+    except: [],
+    concurrency: 4,
+    timeoutMinutes: 30,
+    variables: { QUORATE_TEST_RELEASES: 'older' },
+  },
   containers: { files: [containerFiles], except: [], concurrency: 1, timeoutMinutes: 30, variables: {} },
 };
 

@@ -66,7 +66,7 @@ test('the latest release has a fixture of each engine, and a continuous backup',
   const commit = released.trim().split(' ').at(-1);
   const { version } =
     earlierReleases.find((release) => release.commit === commit) ??
-    assert.fail(`add ${commit} to earlierReleases`);
+    assert.fail(`add ${commit} to harness/releases.ts`);
   const present = await readdir(join(fixtures, `data-directory-${version}-${commit}`));
   assert.deepEqual(present.toSorted(), enginesSinceFormat6.toSorted());
   assert((await readdir(fixtures)).includes(`continuous-backup-${commit}`));

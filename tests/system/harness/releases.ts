@@ -11,7 +11,7 @@ const repository = join(import.meta.dirname, '../../..');
 const cache = join(repository, 'node_modules/.cache/releases');
 
 /** The commits of the releases that clusters may still run, each with the highest cluster version that it understands. */
-export const earlierReleases = [
+const releases = [
   { commit: '1acc47b', version: 1 },
   { commit: '00a41cdf', version: 2 },
   { commit: '79b69e67', version: 3 },
@@ -19,6 +19,13 @@ export const earlierReleases = [
   { commit: 'a1962ada', version: 5 },
   { commit: '7efad291', version: 6 },
 ] as const;
+
+const choice = process.env['QUORATE_TEST_RELEASES'];
+/** Those that the tests take: all, or by `QUORATE_TEST_RELEASES` only the `latest` one, or only the `older` ones. */
+export const earlierReleases = releases.slice(
+  choice === 'latest' ? -1 : 0,
+  choice === 'older' ? -1 : undefined,
+);
 
 /** A value for `skip` of a test that needs a release: false if git has its commit, else a reason. */
 export function missingRelease(commit: string): string | false {
