@@ -117,6 +117,8 @@ describe('a volume that returns', () => {
 test('a cluster that is restored on one host is joined by the others', async () => {
   await using cluster = await TestCluster.start({ ...plain, flags: ['--engine=memory'] });
   await cluster.catchUp();
+  // A member serves reads while it writes the id to its disk.
+  await eventually('the id is recorded', async () => assert((await identityOf(cluster.member(1))).history));
   const before = await identityOf(cluster.member(1));
   const restore = await loseCluster(cluster);
   const [restored, others] = [cluster.member(0), cluster.members.slice(1)];
