@@ -101,7 +101,7 @@ export const extraTopics: readonly ExtraTopic[] = [
   },
   {
     name: 'tests of the simulator itself',
-    tests: ['packages/simulator/src/run/run-plan.long.test.ts', 'tests/mutations/mutations.long.test.ts'],
+    tests: ['packages/simulator/src/run/*.long.test.ts', 'tests/mutations/mutations.long.test.ts'],
     sources: [
       'packages/simulator/src/{plan,run,workload,linearizability}/**',
       'tests/mutations/{detect,trial,apply-mutation}.ts',
