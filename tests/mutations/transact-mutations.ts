@@ -58,7 +58,9 @@ export const transactMutations: readonly Mutation[] = [
   {
     name: 'transact-ignores-its-guard',
     fault: 'a former leader commits a transaction that `held` guards',
-    edits: [{ file: run, find: '[...conditions, ...this.#guards]', replace: 'conditions' }],
+    edits: [
+      { file: run, find: '[...conditions, ...this.#guards, ...attempt.guards]', replace: 'conditions' },
+    ],
     detectors: [current],
   },
   {
