@@ -123,9 +123,25 @@ export class KubernetesApi {
       if (refusals.includes(statusCode)) return null;
       if (statusCode === 200 || statusCode === 201) return JSON.parse(content) as Answer;
       const message = `the API of Kubernetes answered ${statusCode} to ${path}`;
+      // A kubelet does not renew the token of a terminating pod, so this refusal says nothing about the pod's rights.
+      if (statusCode === 401 && hasExpired(token ?? ''))
+        throw new Error(`${message}: the token of this pod has expired`);
       throw statusCode === 401 || statusCode === 403 ? new AccessDenied(message) : new Error(message);
     } finally {
       clearTimeout(timer);
     }
+  }
+}
+
+/** Whether the claim `exp` of a JSON Web Token has passed (RFC 7519, section 4.1.4). */
+function hasExpired(token: string): boolean {
+  try {
+    const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as {
+      readonly exp?: unknown;
+    };
+    return typeof exp === 'number' && 1_000 * exp <= Date.now();
+  } catch {
+    // A token of another format names no expiry.
+    return false;
   }
 }

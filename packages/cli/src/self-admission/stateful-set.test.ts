@@ -8,6 +8,7 @@ import { json } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import { CertificateAuthority } from '@quorate/certificates';
 import { OutdatedPods } from './deprecated/outdated-pods.ts';
+import { AccessDenied } from './kubernetes-api.ts';
 import { StatefulSet } from './stateful-set.ts';
 
 describe('the StatefulSet of a pod', () => {
@@ -72,6 +73,23 @@ describe('the StatefulSet of a pod', () => {
     await assert.rejects(quorate().isScaledDownPast(3), /the API of Kubernetes answered 403/);
     const nowhere = new StatefulSet('quorate', { environment: {} });
     await assert.rejects(nowhere.isScaledDownPast(3), /not running in a pod/);
+  });
+
+  test('is denied to a revoked token, and only out of reach for an expired one', async (context) => {
+    const file = join(directory, 'token');
+    context.after(() => writeFile(file, 'secret'));
+    const tokenWith = (claims: object) =>
+      `e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.x`;
+    const nowSeconds = Math.floor(Date.now() / 1_000);
+    for (const token of [tokenWith({ exp: nowSeconds + 3_600 }), tokenWith({}), 'opaque']) {
+      await writeFile(file, token);
+      await assert.rejects(quorate().stopOf('quorate-0'), AccessDenied);
+    }
+    await writeFile(file, tokenWith({ exp: nowSeconds }));
+    await assert.rejects(
+      quorate().stopOf('quorate-0'),
+      (error: Error) => !(error instanceof AccessDenied) && /401.*has expired/.test(error.message),
+    );
   });
 
   function setPod(name: string, revision: string, ready: string, metadata: object = {}): void {

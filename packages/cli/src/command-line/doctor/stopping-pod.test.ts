@@ -45,3 +45,13 @@ test('a pod whose rights are gone for good does not wait', async () => {
   assert.equal(await verdicts(new AccessDenied(), [safe, safe]), 'wait wait');
   await assert.rejects(verdicts(new AccessDenied(), [wait, wait, wait, wait, wait]), AccessDenied);
 });
+
+test('a pod that no longer reaches Kubernetes waits while a voter is replaced, until its grace period ends', async () => {
+  let nowMs = 0;
+  const pod = new StoppingPod(
+    async () => (nowMs === 0 ? ordered : Promise.reject(new Error('expired'))),
+    () => nowMs,
+  );
+  for (; nowMs < 600_000; nowMs += 10_000) assert.equal((await pod.look(async () => never)).kind, 'wait');
+  assert.equal((await pod.look(async () => never)).kind, 'needless');
+});

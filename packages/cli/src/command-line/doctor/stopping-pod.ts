@@ -14,6 +14,8 @@ export class StoppingPod {
   readonly #nowMs: () => number;
   readonly #startMs: number;
   #outSinceMs: number | null = null;
+  /** From the last answer of Kubernetes. Null before the first. */
+  #graceMs: number | null = null;
   #failures = 0;
   #denials = 0;
 
@@ -25,9 +27,13 @@ export class StoppingPod {
 
   /** `lookWithout` judges the cluster as if those members had stopped. Rejects if the pod has lost its rights, as in an uninstall. */
   async look(lookWithout: (earlier: readonly string[]) => Promise<SafetyCheck>): Promise<SafetyCheck> {
-    let stop: PodStop = { kind: 'ordered', earlier: [], graceMs: Infinity };
+    // An old order is not kept, because the earlier pods may have come back.
+    let earlier: readonly string[] = [];
     try {
-      stop = await this.#askKubernetes();
+      const stop = await this.#askKubernetes();
+      if (stop.kind === 'needless') return stop;
+      earlier = stop.earlier;
+      this.#graceMs = stop.graceMs;
       this.#failures = this.#denials = 0;
     } catch (error) {
       this.#failures += 1;
@@ -36,14 +42,13 @@ export class StoppingPod {
       // After that, the members' answers decide alone.
       if (this.#failures < failuresMax) return { kind: 'wait', reason: toError(error).message };
     }
-    if (stop.kind === 'needless') return stop;
-    if (this.#nowMs() - this.#startMs >= stop.graceMs)
+    if (this.#nowMs() - this.#startMs >= (this.#graceMs ?? Infinity))
       return { kind: 'needless', reason: 'the grace period of the StatefulSet is over' };
-    const found = await lookWithout(stop.earlier);
+    const found = await lookWithout(earlier);
     this.#outSinceMs = found.isOut === true ? (this.#outSinceMs ?? this.#nowMs()) : null;
     if (this.#nowMs() - (this.#outSinceMs ?? Infinity) >= outageMaxMs)
       return { kind: 'needless', reason: `it has served nothing for ${outageMaxMs / 1_000} seconds` };
-    // There are three pods or more, so a missing voter is being replaced.
-    return found.kind === 'never' && this.#failures === 0 ? { ...found, kind: 'wait' } : found;
+    // If Kubernetes has shown three pods or more, a missing voter is being replaced.
+    return found.kind === 'never' && this.#graceMs !== null ? { ...found, kind: 'wait' } : found;
   }
 }
