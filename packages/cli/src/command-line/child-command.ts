@@ -19,19 +19,22 @@ import { StopSignals } from './up/stop-signals.ts';
 
 export type GraceOption = { readonly grace?: string };
 
+export type Grace = Pick<StopOptions, 'graceMs' | 'stepMs'>;
+
 type ChildOptions = {
   readonly variables: Context['environment'];
   /** Stops the command when aborted, and then all that it has started. */
   readonly signal: AbortSignal;
   /** Stops them all at once. */
   readonly lost?: AbortSignal;
-  /** The time between SIGTERM and SIGKILL. */
-  readonly graceMs: number;
+  readonly grace: Grace;
   /** Default: the standard input of this process. */
   readonly input?: Uint8Array;
 };
 
 const defaultGrace = '10s';
+/** Docker kills ten seconds after SIGTERM. The rest of that time is for the script's trap and the release of the lock. */
+const defaultStepMs = 7_000;
 /** Has a mark for each `quorate` that a process runs under, so that they can be nested. */
 const marksVariable = 'QUORATE_COMMAND_MARKS';
 /** The descendants are listed this often, or more rarely if that would take more than a hundredth of the time. */
@@ -45,8 +48,9 @@ export function withGrace(command: Command): Command {
   );
 }
 
-export function graceMsOf({ grace = defaultGrace }: GraceOption): number {
-  return parseDuration('--grace', grace, 0);
+export function graceOf({ grace }: GraceOption): Grace {
+  const graceMs = parseDuration('--grace', grace ?? defaultGrace, 0);
+  return grace === undefined ? { graceMs, stepMs: defaultStepMs } : { graceMs };
 }
 
 /**
@@ -118,7 +122,7 @@ function descriptorOf(output: Output): number | undefined {
 async function supervise(
   child: ChildProcess,
   mark: string,
-  { signal, lost, graceMs }: ChildOptions,
+  { signal, lost, grace }: ChildOptions,
   context: Context,
 ): Promise<void> {
   const exited = new Promise((resolve) => child.once('exit', resolve));
@@ -145,11 +149,11 @@ async function supervise(
   if (!isStopped()) await nextIteration();
   process.off('SIGINT', noteInterrupt);
   if (!isStopped()) return;
-  const stopping = { graceMs, mayBeCleaningUp: signal.aborted, interruptedRoot, time: systemTime, tell };
+  const stopping = { ...grace, mayBeCleaningUp: signal.aborted, interruptedRoot, time: systemTime, tell };
   await stopChild(
     child,
     table && tree && { ...stopping, tree, table, root: child.pid, lost },
-    graceMs,
+    grace.graceMs,
     exited,
   );
 }

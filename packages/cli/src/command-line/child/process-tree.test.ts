@@ -68,7 +68,12 @@ class SimulatedSystem implements ProcessTable {
     return (await this.tree.list()).map(({ id }) => id);
   }
 
-  stop(mayBeCleaningUp = false, interruptedRoot?: number, lost?: AbortSignal): Promise<void> {
+  stop(
+    mayBeCleaningUp = false,
+    interruptedRoot?: number,
+    lost?: AbortSignal,
+    stepMs?: number,
+  ): Promise<void> {
     this.#nowMs = 0;
     const pause = async (delayMs: number): Promise<void> => {
       this.#nowMs += delayMs;
@@ -80,6 +85,7 @@ class SimulatedSystem implements ProcessTable {
       tree: this.tree,
       table: this,
       graceMs: 1_000,
+      stepMs,
       mayBeCleaningUp,
       interruptedRoot,
       ...(lost && { root: 30, lost }),
@@ -171,4 +177,28 @@ test('a loss during a stop ends the step at once', async () => {
   system.plan.set(100, () => system.start(31, 30)).set(200, () => loss.abort());
   await system.stop(true, undefined, loss.signal);
   assert.deepEqual(system.sent, ['0 SIGTERM 30', '200 SIGTERM 31', '1000 SIGKILL 30']);
+});
+
+test('a step with a time of its own is stopped early and once, with what it has started since', async () => {
+  const system = new SimulatedSystem(stubborn).start(31, 30, stubborn);
+  system.plan.set(100, () => system.start(32, 31, {}, 100));
+  await system.stop(true, undefined, new AbortController().signal, 700);
+  assert.deepEqual(system.sent, [
+    '0 SIGTERM 30',
+    '700 SIGTERM 31',
+    '700 SIGTERM 32',
+    '2000 SIGKILL 30',
+    '2000 SIGKILL 31',
+  ]);
+});
+
+test('the early end of a step takes no time from a trap', async () => {
+  const system = new SimulatedSystem(stubborn).start(31, 30);
+  system.plan.set(750, () => system.start(32, 30, {}, 750)).set(1_950, () => system.end(32).end(30));
+  await system.stop(true, undefined, new AbortController().signal, 700);
+  assert.deepEqual(system.sent, ['0 SIGTERM 30', '700 SIGTERM 31']);
+  const cleaning = new SimulatedSystem(stubborn);
+  cleaning.plan.set(50, () => cleaning.start(31, 30, {}, 50)).set(950, () => cleaning.end(31).end(30));
+  await cleaning.stop(true, undefined, new AbortController().signal, 700);
+  assert.deepEqual(cleaning.sent, ['0 SIGTERM 30']);
 });

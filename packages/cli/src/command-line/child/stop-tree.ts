@@ -7,6 +7,8 @@ export type StopOptions = {
   readonly table: Pick<ProcessTable, 'nowMs' | 'signal'>;
   /** The time between SIGTERM and SIGKILL. */
   readonly graceMs: number;
+  /** The root's present step gets SIGTERM after this time. Default: after the grace period. */
+  readonly stepMs?: number | undefined;
   /** The command may have got a signal together with this process, as at Ctrl-C, and may be cleaning up already. */
   readonly mayBeCleaningUp: boolean;
   /** The id of the command's own process if this process got SIGINT, which Ctrl-C also sends to all of the tree. */
@@ -30,10 +32,11 @@ const never = new AbortController().signal;
  * Stops a command and all that it has started. Resolves only when all have ended.
  *
  * At first only the root gets SIGTERM, so that a script can finish its step. The rest follows when the root has ended, the grace period
- * is over, or the lock is lost.
+ * is over, or the lock is lost. The step follows after `stepMs` already, because a shell runs its trap only when the step has ended.
  */
 export async function stopTree(options: StopOptions): Promise<void> {
-  const { tree, table, graceMs, lost, time } = options;
+  const { tree, table, graceMs, stepMs = Number.POSITIVE_INFINITY, lost, time } = options;
+  const stepEndMs = table.nowMs() + stepMs;
   const endMs = time.nowMs() + graceMs;
   const oldUntilMs = options.mayBeCleaningUp ? table.nowMs() - trapMs : Number.POSITIVE_INFINITY;
   const isLost = (): boolean => lost?.aborted === true;
@@ -43,15 +46,35 @@ export async function stopTree(options: StopOptions): Promise<void> {
   const steps = new Set(rows.filter((row) => row !== root).map(nameOf));
   const isRootRunning = (): boolean => rows.some((row) => nameOf(row) === nameOf(root));
   terminate(table, root);
+  let stopped: readonly ProcessRow[] | null = null;
   while (isRootRunning() && time.nowMs() < endMs && !isLost()) {
+    if (table.nowMs() >= stepEndMs) stopped ??= terminateSteps(options, rows, steps);
     await time.pause(pollMs, never);
     rows = await tree.list();
   }
+  const signalled = [root, ...(stopped ?? [])];
   const withRemainingGrace = { ...options, graceMs: endMs - time.nowMs() };
-  if (isLost()) return stopAll(withRemainingGrace, Number.POSITIVE_INFINITY, [root]);
+  if (isLost()) return stopAll(withRemainingGrace, Number.POSITIVE_INFINITY, signalled);
+  if (signalled.length > 1) return stopAll(options, oldUntilMs, signalled, stepEndMs);
   // A step that was spared still needs its time to clean up, and a shell runs its trap only after that step.
   const hasSparedStep = rows.some((row) => steps.has(nameOf(row)));
-  return stopAll(hasSparedStep ? options : withRemainingGrace, oldUntilMs, [root]);
+  return stopAll(hasSparedStep ? options : withRemainingGrace, oldUntilMs, signalled);
+}
+
+/** Sends SIGTERM to the steps and their descendants, and returns them. A handler of Ctrl-C is cleaning up already, and is left alone. */
+function terminateSteps(
+  { table, interruptedRoot }: StopOptions,
+  rows: readonly ProcessRow[],
+  steps: ReadonlySet<string>,
+): ProcessRow[] {
+  const stopped = new Map<number, ProcessRow>();
+  for (const row of rows) {
+    if (interruptedRoot !== undefined && row.handlesInterrupt !== false) continue;
+    if (!steps.has(nameOf(row)) && !stopped.has(row.parentId)) continue;
+    stopped.set(row.id, row);
+    terminate(table, row);
+  }
+  return [...stopped.values()];
 }
 
 /**
@@ -64,6 +87,7 @@ async function stopAll(
   options: StopOptions,
   oldUntilMs: number,
   signalled: readonly ProcessRow[],
+  cleanupFromMs: number = Number.POSITIVE_INFINITY,
 ): Promise<void> {
   const { tree, table, graceMs, interruptedRoot, time, tell } = options;
   const startMs = time.nowMs();
@@ -86,7 +110,7 @@ async function stopAll(
         tell(`cannot kill ${describe(rows)}: waiting for the end`);
       }
     } else {
-      first ??= new Set(rows.map(nameOf));
+      first ??= new Set(rows.filter((row) => row.startMs < cleanupFromMs).map(nameOf));
       const ids = new Set(rows.map(({ id }) => id));
       terminated = terminated.intersection(new Set(rows.map(nameOf)));
       for (const row of rows) {

@@ -3,7 +3,14 @@ import { hostname } from 'node:os';
 import type { Bytes, Leadership, Lock, QuorateClient, QuorateError } from '@quorate/client';
 import type { Command } from 'commander';
 import { fatalSignals } from '../child/fatal-signals.ts';
-import { type GraceOption, graceMsOf, runChild, tellBesideChild, withGrace } from '../child-command.ts';
+import {
+  type Grace,
+  type GraceOption,
+  graceOf,
+  runChild,
+  tellBesideChild,
+  withGrace,
+} from '../child-command.ts';
 import { CliError, messageOf, usageError } from '../cli-error.ts';
 import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
@@ -35,7 +42,7 @@ Without COMMAND it prints the key of the lock, and holds the lock until it is in
 
 COMMAND gets the key in QUORATE_LOCK_KEY and the fencing token in QUORATE_LOCK_REVISION (also in ETCD_LOCK_KEY and ETCD_LOCK_REV). Its exit code becomes the exit code of quorate. Write -- before COMMAND if it has options.
 
-The lock is released when the process of COMMAND ends, and services that it has started keep running. If the lock is lost, COMMAND and all that it has started receive SIGTERM, and SIGKILL after the time of --grace. If quorate is interrupted, only COMMAND receives SIGTERM at first. The rest is stopped when COMMAND has ended or that time is over. On Windows only COMMAND itself is killed, at once.
+The lock is released when the process of COMMAND ends, and services that it has started keep running. If the lock is lost, COMMAND and all that it has started receive SIGTERM, and SIGKILL after the time of --grace. If quorate is interrupted, only COMMAND receives SIGTERM at first. The rest is stopped when COMMAND has ended or that time is over. Without --grace, the present step of a script receives SIGTERM after 7 seconds. On Windows only COMMAND itself is killed, at once.
 
 A lock alone cannot stop two processes from acting at the same time. The resource that COMMAND changes should check the fencing token: see docs/guides/locks.md.`;
 
@@ -57,7 +64,7 @@ export function addLock(program: Command, cli: Invocation): void {
   withOwnership(withGrace(command)).action(
     async (nameText: string, words: string[], options: OwnershipOptions) => {
       const name = toBytes(nameText, options);
-      const graceMs = graceMsOf(options);
+      const grace = graceOf(options);
       const holder = `process ${process.pid} on ${hostname()}`;
       await cli.request(options, async (client) => {
         using interruption = new Interruption(context, words.length > 0 ? fatalSignals() : []);
@@ -72,7 +79,7 @@ export function addLock(program: Command, cli: Invocation): void {
         };
         const request = { client, name, value: holder, title, waits };
         await using lock = await waitForOwnership(request, own, interruption, context);
-        if (words.length > 0) await runHolding(lock, words, graceMs, interruption, context);
+        if (words.length > 0) await runHolding(lock, words, grace, interruption, context);
         else await hold(lock, `${printable(lock.key)}\n`, interruption, context);
       });
     },
@@ -185,7 +192,7 @@ async function hold(
 async function runHolding(
   lock: Lock,
   words: readonly string[],
-  graceMs: number,
+  grace: Grace,
   { signal }: Interruption,
   context: Context,
 ): Promise<void> {
@@ -204,7 +211,7 @@ async function runHolding(
   const tellLoss = (): void =>
     tellBesideChild(context, `the lock is lost, so the command is stopped: ${messageOf(lost.reason)}`);
   lost.addEventListener('abort', tellLoss);
-  await runChild(words, { variables, signal, lost, graceMs }, context).finally(() => {
+  await runChild(words, { variables, signal, lost, grace }, context).finally(() => {
     lost.removeEventListener('abort', tellLoss);
     if (!lost.aborted) return;
     throw new CliError('', { exitCode: exitCodeOf(lost.reason as QuorateError), isReported: true });

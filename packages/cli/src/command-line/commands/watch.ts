@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { KeyRange, QuorateClient, WatchBatch, WatchEvent, WatchOptions } from '@quorate/client';
 import type { Command } from 'commander';
 import { fatalSignals } from '../child/fatal-signals.ts';
-import { type GraceOption, graceMsOf, runChild, withGrace } from '../child-command.ts';
+import { type Grace, type GraceOption, graceOf, runChild, withGrace } from '../child-command.ts';
 import { usageError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
@@ -108,7 +108,7 @@ function isExecutableFile(path: string): boolean {
 async function runFor(
   event: WatchEvent,
   words: readonly string[],
-  stop: { readonly signal: AbortSignal; readonly graceMs: number },
+  stop: { readonly signal: AbortSignal; readonly grace: Grace },
   context: Context,
 ): Promise<void> {
   const input = event.entry.value;
@@ -144,14 +144,14 @@ async function watchAndRun(
   options: WatchCommandOptions & { readonly words: readonly string[] },
   context: Context,
 ): Promise<void> {
-  const graceMs = graceMsOf(options);
+  const grace = graceOf(options);
   using interruption = new Interruption(context, fatalSignals());
   const { signal } = interruption;
   const tell = (message: string): void => void context.stderr.write(`quorate: ${message}\n`);
   const changes = new CatchUpWatch({ client, range, watched, signal, tell });
   await printAll(changes.batches(), options, context.stdout, async (events) => {
     for (const event of events) {
-      if (!signal.aborted) await runFor(event, options.words, { signal, graceMs }, context);
+      if (!signal.aborted) await runFor(event, options.words, { signal, grace }, context);
     }
     return !signal.aborted;
   });
