@@ -73,6 +73,22 @@ function exportNote(release: string, replace: string): AcceptedDifference {
 /** The changes of behaviour come first, then the wrong results, and then the details that are no promise. */
 export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
+    releases: ['0.5.0'],
+    file: 'command-line/unattended.long.test.ts',
+    kind: 'changed-behaviour',
+    reason:
+      'A command whose pipe keeps its reader outlives SIGHUP and its parent, as in 0.4.0, because it may be under nohup. ' +
+      'A program that sends SIGHUP and goes on reading must send SIGTERM instead.',
+    tests: {
+      'a lock whose output is piped ends at a hangup with its runner': [
+        // The reader ends at the hangup, and the command reports through standard input, which now leads to the test.
+        { replace: 'echo stopped;', with: 'echo stopped >&0;' },
+        { replace: "['-c', `", with: "['-c', `exec 3>&1; " },
+        { replace: '; true`', with: ' <&3 | cat; true`' },
+      ],
+    },
+  },
+  {
     releases: ['0.2.0', '0.3.0', '0.4.0'],
     file: 'transport/tls-connector.test.ts',
     kind: 'changed-behaviour',

@@ -1,4 +1,5 @@
-import { closeSync, existsSync, fstatSync, openSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { closeSync, existsSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { hasNohupTraces } from './nohup-traces.ts';
 
@@ -19,18 +20,20 @@ export function ignoreHangupWithoutTerminal(): void {
   const streams = process.platform === 'linux' ? [0, 1, 2] : [1, 2];
   if (streams.some((descriptor) => isatty(descriptor))) return;
   isIgnored = true;
-  const outputs = [1, 2].map((descriptor) => fstatSync(descriptor));
-  if (outputs.some((output) => output.isFIFO() || output.isSocket())) hangUpWithRunner();
+  const pipes = [1, 2].filter((output) => fstatSync(output).isFIFO() || fstatSync(output).isSocket());
+  if (pipes.length > 0) hangUpWithRunner(pipes);
   else process.on('SIGHUP', () => undefined);
 }
 
 /**
- * A runner that pipes our output hides the terminal as `nohup` does. So SIGHUP counts after all if the parent ends with it. Some runners
- * wait for their children instead, so the loss of the terminal counts too, on Linux, which shows whether the runner is under `nohup`.
+ * A runner that pipes our output hides the terminal as `nohup` does. So SIGHUP counts after all if the parent or the terminal ends
+ * with it, and the pipes have lost their readers.
  */
-function hangUpWithRunner(): void {
+function hangUpWithRunner(pipes: readonly number[]): void {
   let parent = process.ppid;
   let hadTerminal = process.platform === 'linux' && hasControllingTerminal();
+  // `concurrently` goes on reading until its children end, so there the end of the terminal is enough. Node.js pipes through sockets.
+  const mayRunnerWait = hadTerminal && pipes.every((pipe) => fstatSync(pipe).isSocket());
   let pollsSinceSignal = Number.POSITIVE_INFINITY;
   let pollsSinceEnd = Number.POSITIVE_INFINITY;
   const noteSignal = (): void => {
@@ -45,11 +48,30 @@ function hangUpWithRunner(): void {
     parent = ppid;
     hadTerminal = hasTerminal;
     if (Math.max(pollsSinceSignal, pollsSinceEnd) > togetherPolls) return;
+    if (!(mayRunnerWait && !hasTerminal) && !pipes.every(hasLostReader)) return;
     clearInterval(timer);
     isIgnored = false;
     process.off('SIGHUP', noteSignal);
     process.kill(process.pid, 'SIGHUP');
   }, pollMs).unref();
+}
+
+/** Adds nothing to the output. False if the system does not tell. */
+function hasLostReader(pipe: number): boolean {
+  try {
+    writeSync(pipe, '');
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPIPE';
+  }
+  if (process.platform !== 'linux' || !fstatSync(pipe).isFIFO()) return false;
+  // Linux accepts an empty write to any pipe. Only a poll shows the loss, which Node.js lacks, and bash and BusyBox offer as `read -t 0`.
+  const shell = existsSync('/bin/bash') ? '/bin/bash' : '/bin/sh';
+  const { status } = spawnSync(shell, ['-c', 'read -t 0 <&3'], {
+    stdio: ['ignore', 'ignore', 'ignore', pipe],
+    env: {},
+    timeout: pollMs,
+  });
+  return status === 0;
 }
 
 /** Whether SIGHUP must not stop this process. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -137,14 +137,64 @@ test('a lock ignores SIGUSR1, shares SIGTSTP, and stops its command at SIGQUIT',
   assert.equal(await client.count({ prefix: 'q/' }), 0);
 });
 
-test('a lock whose output is piped ends at a hangup with its runner', { skip }, async () => {
+/** Runs a piped lock whose command sends SIGHUP to the whole job. Returns what the command says when it ends. */
+async function hangUpLock(jobOf: (lock: string) => string, work: string): Promise<string> {
   const quorate = `"${process.execPath}" --conditions=quorate-source "${commandFile}" --timeout 2m -e ${endpoints}`;
-  const script = 'trap "" HUP; trap "echo stopped; exit" TERM; kill -HUP 0; while :; do sleep 0.1; done';
-  const runner = spawn('sh', ['-c', `${quorate} lock r --ttl 1h -- sh -c '${script}'; true`], {
+  const cwd = await mkdtemp(join(directory, 'job-'));
+  const script = `exec >said 2>&-; trap "" HUP; trap "echo stopped; exit" TERM; kill -HUP 0; ${work}; echo finished`;
+  const runner = spawn('bash', ['-c', `${jobOf(`${quorate} lock r --ttl 1h -- sh -c '${script}'`)}; true`], {
+    cwd,
     env: { PATH: process.env['PATH'] },
     detached: true,
     stdio: ['ignore', 'pipe', 'ignore'],
   });
-  assert.equal(await text(runner.stdout), 'stopped\n');
-  assert.equal(await client.count({ prefix: 'r/' }), 0);
+  await once(runner, 'exit');
+  runner.stdout.destroy();
+  while ((await client.count({ prefix: 'r/' })) > 0) await sleep(100);
+  return readFile(join(cwd, 'said'), 'utf8');
+}
+
+test('a lock whose output is piped ends at a hangup with its runner and its reader', { skip }, async () => {
+  const forever = 'while :; do sleep 0.1; done';
+  assert.equal(await hangUpLock((lock) => lock, forever), 'stopped\n');
+  assert.equal(await hangUpLock((lock) => `${lock} | cat`, forever), 'stopped\n');
+});
+
+test('a lock whose output is piped outlives a hangup with its reader, or visibly under nohup', {
+  skip,
+}, async () => {
+  assert.equal(await hangUpLock((lock) => `env nohup ${lock} | nohup cat`, 'sleep 2'), 'finished\n');
+  assert.equal(await hangUpLock((lock) => `nohup ${lock} | cat`, 'sleep 2'), 'finished\n');
+});
+
+test('a lock ends with its terminal, although its runner waits for it', {
+  skip: skip || !existsSync('/usr/bin/script'),
+}, async () => {
+  const script = 'trap "touch stopped; exit" TERM; touch begun; while :; do sleep 0.1; done';
+  const lock = [
+    '--conditions=quorate-source',
+    commandFile,
+    'lock',
+    't',
+    '-e',
+    endpoints,
+    '--timeout',
+    '2m',
+    '--ttl',
+    '1h',
+  ];
+  const words = JSON.stringify([...lock, '--', 'sh', '-c', script]);
+  await writeFile(
+    join(directory, 'runner.cjs'),
+    `process.on('SIGHUP', () => {}); require('node:child_process').spawn(process.execPath, ${words});`,
+  );
+  const job = `"${process.execPath}" runner.cjs & until [ -e begun ]; do sleep 0.1; done`;
+  const shell = spawn('script', ['--quiet', '--command', job, '/dev/null'], {
+    cwd: directory,
+    env: { PATH: process.env['PATH'], SHELL: '/bin/bash' },
+    stdio: ['pipe', 'ignore', 'inherit'],
+  });
+  await once(shell, 'exit');
+  while ((await client.count({ prefix: 't/' })) > 0) await sleep(100);
+  assert.ok(existsSync(join(directory, 'stopped')));
 });
