@@ -19,7 +19,10 @@ export type EmbeddedMember = AsyncDisposable & {
    * if it is closed first. A program that never looks at it gets no unhandled rejection.
    */
   readonly ready: Promise<void>;
-  /** Resolves if the member had to stop, for example because its disk failed. Call `close` then. Never rejects. */
+  /**
+   * Resolves if the member had to stop, for example because its disk failed. Calls that it cannot serve then fail at once, with
+   * `unavailable` and the cause. Call `close` then. Never rejects.
+   */
   readonly failed: Promise<Error>;
   /**
    * Saves this member's data to a file for `restoreMember`, while the member serves. The file appears, or replaces an older

@@ -5,7 +5,12 @@ import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { OptionWords } from './option-words.ts';
 
 /** Why a member cannot serve: words that follow its name, and advice. */
-export type Trouble = { readonly cause: string; readonly hint: string; readonly lacksMajority?: true };
+export type Trouble = {
+  readonly cause: string;
+  readonly hint: string;
+  readonly lacksMajority?: true;
+  readonly hasStopped?: true;
+};
 
 type Server = Pick<RunningServer, 'status' | 'peers'>;
 type Addresses = Pick<ServerConfiguration, 'initialCluster' | 'initialAdvertisePeerUrls' | 'listenPeerUrls'>;
@@ -15,6 +20,7 @@ export function stopped(failure: Error): Trouble {
   return {
     cause: `has stopped: ${failure.message}`,
     hint: 'Close the member, and open it again when the cause is fixed. member.failed resolves when it stops.',
+    hasStopped: true,
   };
 }
 

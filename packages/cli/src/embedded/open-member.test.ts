@@ -107,6 +107,37 @@ test('says why it has stopped, and keeps the data of a member that has served', 
   assert.ok((await readdir(join(directory, 'b'))).includes('identity.json'));
 });
 
+test('after it has stopped, calls fail without waiting, and its data can still be read', async (context) => {
+  const { members: three, open } = await setUp(context);
+  const members = { a: three.a, b: three.b };
+  const [a, b] = await Promise.all([open('a', { members }), open('b', { members })]);
+  const { client } = b;
+  await client.put('key', 'value', patient);
+  const watching = client.watch('other').batches().next();
+  await a.client.removeMember((await client.status('this-process:1', patient)).memberId, patient);
+  await b.failed;
+  // A call that waits for its time limit is cancelled first.
+  const options = { timeoutMs: 3_600_000, signal: AbortSignal.timeout(patient.timeoutMs) };
+  const stopped = { code: 'unavailable', outcome: 'none', message: /^member b has stopped: .*removed/ };
+  const calls = [
+    client.get('key', options),
+    ...['x', 'x', 'y'].map(async (key) => client.put(key, '', options)),
+    client.namespace('app/').delete('key', options),
+    client.transact((tx) => tx.increment('count'), options),
+    client.renewLease(1n, options),
+    client.lock('lock', { signal: options.signal }),
+  ];
+  await Promise.all(calls.map(async (call) => assert.rejects(call, stopped)));
+  // A loop of retries must let the program's timers run.
+  const timer = AbortSignal.timeout(1);
+  for (let tries = 0; tries < 100 && !timer.aborted; tries += 1)
+    await assert.rejects(client.members(options), stopped);
+  assert.ok(timer.aborted);
+  assert.equal((await client.get('key', { ...patient, serializable: true }))?.text(), 'value');
+  await b.close();
+  assert.equal((await watching).done, true);
+});
+
 test('joins deletes the directory of another cluster only if no leader has written to it', async (context) => {
   const { directory, members: three, open } = await setUp(context);
   const members = { a: three.a, b: three.b };

@@ -78,6 +78,11 @@ export async function tryUntilDone<Response extends object>(
       publishRetry(call, route, error, 0);
       continue;
     }
+    if (failure.advice !== 'give-up' && route.connection.condition?.().trouble?.hasStopped === true) {
+      // The attempt did no I/O, so a program that retries without a pause would block its own event loop.
+      await pauses.wait(1, call.signal);
+      throw call.uncertain ?? error;
+    }
     if (error.code === 'session-expired') await sessions?.renew(call);
     const pauseMs = policy.pauseAfter(route, loginRefusal ?? failure);
     if (call.uncertain !== null && call.ticket !== null && sender.window.isTooLate(call))

@@ -186,9 +186,10 @@ export function judgeFailure(
     const advice = kind === 'session-write' ? adviceFor(code, failure) : 'give-up';
     return { error: new QuorateError('unknown-outcome', message, details), advice };
   }
+  const troubleCode = trouble?.hasStopped === true ? 'unavailable' : code;
   const error =
     trouble !== null && memberFailures.has(code)
-      ? new QuorateError(code, `${member} ${trouble.cause}`, { ...details, hint: trouble.hint })
+      ? new QuorateError(troubleCode, `${member} ${trouble.cause}`, { ...details, hint: trouble.hint })
       : new QuorateError(
           code,
           refusalMessage(code, request) ?? messageOf(code, text, member, failure),

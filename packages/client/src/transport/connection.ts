@@ -90,7 +90,12 @@ export type MemberCondition = {
   /** Stands for the endpoint in messages, such as `member a`. */
   readonly member: string;
   /** Why the member cannot serve: words that follow `member`, and advice. Null if nothing is known to be wrong. */
-  readonly trouble: { readonly cause: string; readonly hint: string } | null;
+  readonly trouble: {
+    readonly cause: string;
+    readonly hint: string;
+    /** @internal The member will never serve again. */
+    readonly hasStopped?: true;
+  } | null;
 };
 
 /** A connection to one endpoint. */
