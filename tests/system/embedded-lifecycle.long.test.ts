@@ -10,7 +10,15 @@ import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 const skip = process.platform !== 'linux' && 'needs several loopback addresses';
 
-test('an embedded service keeps its count while it grows, restarts and shrinks', { skip }, async () => {
+test('an embedded service keeps its count while it grows, restarts and shrinks', { skip }, async () =>
+  followGuide({ restartsEarly: false }),
+);
+
+test('an embedded service grows although its first member restarts meanwhile', { skip }, async () =>
+  followGuide({ restartsEarly: true }),
+);
+
+async function followGuide({ restartsEarly }: { readonly restartsEarly: boolean }): Promise<void> {
   await using directory = await TemporaryDirectory.create();
   await using processes = new AsyncDisposableStack();
   const [client = 0, peer = 0, web = 0] = await freePorts(3);
@@ -30,8 +38,9 @@ test('an embedded service keeps its count while it grows, restarts and shrinks',
     assert.ok(count > visits, `${count} follows ${visits}`);
     visits = count;
   };
-  const start = async (name: string) => {
-    const service = processes.use(guide.start(`node --conditions=quorate-source service.mjs ${name}`));
+  const launch = (name: string) =>
+    processes.use(guide.start(`node --conditions=quorate-source service.mjs ${name}`));
+  const start = async (name: string, service = launch(name)) => {
     await service.prints(/ready to serve/);
     await eventually(`${name} is ready`, async () => assert.ok((await fetch(`${urlOf(name)}/ready`)).ok));
     await visit(name);
@@ -39,9 +48,18 @@ test('an embedded service keeps its count while it grows, restarts and shrinks',
   };
 
   await run(guide.block('secret create'));
-  const first = await start('a');
+  let first = await start('a');
   await run(guide.block('10.0.0.3'));
-  const others = { b: await start('b'), c: await start('c') };
+  if (restartsEarly) {
+    await first.stop();
+    first = launch('a');
+    await first.prints(/has run alone, and waits .*127\.0\.0\.2/);
+  }
+  const others = { b: launch('b'), c: launch('c') };
+  await start('b', others.b);
+  await start('c', others.c);
+  await visit('a');
+  if (restartsEarly) return;
 
   await run(guide.block('safe-to-stop'));
   await first.stop();
@@ -54,4 +72,4 @@ test('an embedded service keeps its count while it grows, restarts and shrinks',
     await others[name].prints(/Error: .*removed/);
   }
   await visit('a');
-});
+}

@@ -93,6 +93,55 @@ test('grow from one member to three', async (context) => {
   }
 });
 
+test('grow with a secret, although the first member restarts, which says for whom it waits', async (context) => {
+  const project = await setUp(context, 'docs/guides/embedded-operations.md');
+  const { guide, run, openMember, closeAll, closeLast, members } = project;
+  const warned = context.mock.method(process, 'emitWarning', () => undefined);
+  const waits = (): string[] =>
+    warned.mock.calls
+      .map((call) => JSON.stringify(call.arguments))
+      .filter((text) => text.includes('QUORATE_WAITING'));
+  const alone = await openMember({ dataDir: './data' });
+  await alone.client.put('greeting', 'hello', patient);
+  await alone.close();
+  await guide.succeeds('quorate secret create cluster.secret');
+  const always = guide.block('dataDir: name ===');
+  const begin = async (name: string) => run(always.replace('await member.ready;', ''), { name });
+  const b = await begin('b');
+  assert.deepEqual(waits(), []);
+  await begin('default');
+  await eventually('it names c', async () =>
+    assert.match(waits().join(), new RegExp(`has run alone.* in members .*${members.c}`)),
+  );
+  await closeLast();
+  const first = await begin('default');
+  await assert.rejects(first.client.get('greeting', { timeoutMs: 200 }), /has run alone/);
+  await expectWhole([first, b, await begin('c')]);
+  await closeAll();
+  await expectWhole(await Promise.all(['default', 'b', 'c'].map(async (name) => run(always, { name }))));
+});
+
+test('add a secret to three members, which serve after each step', async (context) => {
+  const project = await setUp(context, 'docs/guides/embedded-operations.md');
+  const { guide, run, members } = project;
+  const [both, update] = guide.blocks('allow-plaintext', 'url.replace');
+  const running = [...(await found(project))];
+  await guide.succeeds('quorate secret create cluster.secret');
+  const restartEach = async (program: string): Promise<void> => {
+    for (const [index, name] of names.entries()) {
+      await running[index]?.close();
+      await running.at(index - 1)?.client.put('stopped', name, patient);
+      running[index] = await run(program, { name, members });
+      await expectWhole(running);
+    }
+  };
+  await restartEach(both);
+  for (const member of running.slice(0, 2)) await run(update, { member });
+  await restartEach(both.replace(', settings }', ' }'));
+  const urls = (await running[0]?.client.members(patient))?.flatMap(({ peerUrls }) => peerUrls);
+  assert.deepEqual(new Set(urls), new Set(names.map((name) => `https://${members[name]}`)));
+});
+
 test('replace a lost directory, after a refused start, and once more', async (context) => {
   const project = await setUp(context, 'docs/guides/embedded-operations.md');
   const { guide, run, open, closeLast, members } = project;
@@ -124,7 +173,7 @@ test('replace a lost directory, after a refused start, and once more', async (co
 test('change the address of one member, and then of all', async (context) => {
   const project = await setUp(context, 'docs/guides/embedded-operations.md');
   const { guide, run, open, closeAll, members, moved } = project;
-  const [moveOne, moveAll] = guide.blocks('updateMember', 'force-new-cluster');
+  const [moveOne, moveAll] = guide.blocks('const moving', 'force-new-cluster');
   const [a, b, c] = await found(project);
   await c.close();
   await run(moveOne, { member: a });

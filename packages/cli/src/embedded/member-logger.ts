@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { adviceOf, adviceOfLine } from '@quorate/protocol/internal';
 import { isError } from '@quorate/protocol/internal/realms';
 import type { Logger } from '@quorate/server';
@@ -12,22 +14,34 @@ type Level = (typeof levels)[number];
 /** Makes the server's logger from the program's. Messages are in the words of `openMember`. */
 export function memberLogger(
   { logger, settings = {} }: OpenMemberOptions,
-  { name, logLevel, continuousBackup }: ServerConfiguration,
+  { name, logLevel, continuousBackup, dataDir }: ServerConfiguration,
   words: OptionWords,
 ): Logger {
-  if (logger === undefined) return continuousBackup === undefined ? silentLogger : backupWarnings(words);
+  if (logger === undefined) {
+    const hasData = existsSync(join(dataDir, 'log'));
+    return processWarnings(words, { hasData, hasBackup: continuousBackup !== undefined });
+  }
   if (!takesFields(logger)) return filtered(asText(logger, name, words), logLevel, words);
   return filtered(logger, 'log-level' in settings ? logLevel : 'trace', words);
 }
 
-/** A program without a logger must still learn that its backup fails. */
-function backupWarnings(words: OptionWords, isOfBackup = false): Logger {
+/**
+ * A program without a logger must still learn that its backup fails, and that its data is not served because the start waits for
+ * others. An empty member waits at an ordinary first start, which deserves no warning.
+ */
+function processWarnings(
+  words: OptionWords,
+  member: { readonly hasData: boolean; readonly hasBackup: boolean },
+  isOfBackup = false,
+): Logger {
+  const warn: Logger[Level] = (fields, message) => {
+    const isWait = member.hasData && Reflect.get(fields, 'standing') === 'joining';
+    if (isWait || (member.hasBackup && isOfBackup))
+      warnOnce(words.text(adviceOfLine(fields, message)), isWait ? 'QUORATE_WAITING' : 'QUORATE_BACKUP');
+  };
   return loggerOf(
-    (level) =>
-      isOfBackup && (level === 'warn' || level === 'error')
-        ? (fields, message) => warnOnce(words.text(adviceOfLine(fields, message)), 'QUORATE_BACKUP')
-        : ignore,
-    (fields) => backupWarnings(words, isOfBackup || Reflect.get(fields, 'component') === 'backup'),
+    (level) => (level === 'warn' || level === 'error' ? warn : ignore),
+    (fields) => processWarnings(words, member, isOfBackup || Reflect.get(fields, 'component') === 'backup'),
   );
 }
 
@@ -74,8 +88,3 @@ function loggerOf(method: (level: Level) => Logger[Level], child: Logger['child'
 function ignore(): void {
   // Nobody wants this message.
 }
-
-const silentLogger: Logger = loggerOf(
-  () => ignore,
-  () => silentLogger,
-);

@@ -69,6 +69,28 @@ test('a member alone opens with a secret', async () => {
   assert.equal((await member.client.put('a', 'b', patient)).revision, 2);
 });
 
+test('a member without an address does not grow into another cluster, and its advice works', async () => {
+  await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-secret-'));
+  const base = await freePortRange(2);
+  const [own, b] = [`127.0.0.1:${base}`, `127.0.0.1:${base + 1}`];
+  const [dataDir, clusterSecret] = [join(directory.path, 'a'), ClusterSecret.create().reveal()];
+  await using first = await openMember({ dataDir });
+  await first.client.put('key', 'value', patient);
+  await first.close();
+  await using rival = await openMember({ dataDir: join(directory.path, 'b'), members: { b }, clusterSecret });
+  await rival.ready;
+  const growing = openMember({ dataDir, name: 'default', members: { default: own, b }, clusterSecret });
+  await assert.rejects(
+    growing.then(async ({ ready }) => ready),
+    {
+      code: 'runs-alone',
+      message: new RegExp(`start with { members: { 'default': '${own}' } }, and add`),
+    },
+  );
+  await using advised = await openMember({ dataDir, members: { default: own }, clusterSecret });
+  assert.equal((await advised.client.get('key', patient))?.text(), 'value');
+});
+
 test('neither errors nor the configuration show what was given as the secret', async () => {
   await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-secret-'));
   const line = ClusterSecret.create().reveal();

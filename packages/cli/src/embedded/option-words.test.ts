@@ -43,6 +43,11 @@ test('the command and the library each name options and steps in their own words
     [flag('engine'), '--engine', "settings['engine']"],
     [flag('bump-revision'), '--bump-revision', 'the option bumpRevision'],
     [flags({ chain: 'a', index: 7 }), '--chain a --index 7', "{ chain: 'a', index: 7 }"],
+    [
+      flags({ 'initial-cluster': 'web-1=https://[::1]:7001' }),
+      '--initial-cluster web-1=https://[::1]:7001',
+      "{ members: { 'web-1': '[::1]:7001' } }",
+    ],
     [flags({ 'auto-tls': true }), '--auto-tls', "{ settings: { 'auto-tls': true } }"],
     [
       advice`${{ kind: 'move-member', id: 'ab', peerUrls: ['x', 'y'] }}`,

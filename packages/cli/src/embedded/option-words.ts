@@ -94,6 +94,8 @@ export class OptionWords {
   }
 
   #property(name: string, value: string | number | true): string {
+    if (this.#option(name) === 'members' && name === 'initial-cluster')
+      return `members: { ${String(value).replaceAll(/([^,=]+)=\w+:\/\/([^,]+)/g, "'$1': '$2'")} }`;
     const literal = typeof value === 'string' ? `'${value}'` : String(value);
     const isSetting =
       Object.hasOwn(this.#settings, name) || (flagNames.includes(name) && !(name in optionOfFlag));

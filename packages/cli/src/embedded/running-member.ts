@@ -1,5 +1,5 @@
 import type { QuorateClient } from '@quorate/client';
-import { canonicalUrl } from '@quorate/protocol/internal';
+import { adviceOf, canonicalUrl } from '@quorate/protocol/internal';
 import { type RunningServer, ServerError } from '@quorate/server';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
 import { readVersion } from '../version.ts';
@@ -19,17 +19,37 @@ import { OptionWords } from './option-words.ts';
 export async function startMember(given: OpenMemberOptions, surplus: unknown): Promise<EmbeddedMember> {
   const options = checkOptions('openMember', given, surplus);
   const configuration = configure(options);
+  try {
+    return await startConfigured(options, configuration);
+  } catch (error) {
+    if (!(error instanceof ServerError && error.code === 'runs-alone')) throw error;
+    const canGrow = configuration.initialClusterState === 'auto' && configuration.clusterSecret !== undefined;
+    if (!canGrow) throw new ConfigurationError([growingTooFast]);
+    const mustMove = adviceOf(error).parts.some(
+      (part) => typeof part !== 'string' && part.kind === 'move-member',
+    );
+    if (!mustMove) throw error;
+  }
+  // The member takes its address before it listens, because another that joined earlier would call it at the old one.
+  const initialCluster = configuration.initialCluster.filter(({ name }) => name === configuration.name);
+  const alone = { ...configuration, initialCluster, listenPeerUrls: [], listenClientUrls: [] };
+  await (await startConfigured(options, alone)).close();
+  return startConfigured(options, configuration);
+}
+
+async function startConfigured(
+  options: OpenMemberOptions,
+  configuration: ServerConfiguration,
+): Promise<EmbeddedMember> {
   const { settings = {}, signal } = options;
   const words = new OptionWords(settings, configuration.initialAdvertisePeerUrls[0]);
-  const canGrow = configuration.initialClusterState === 'auto' && configuration.clusterSecret !== undefined;
   const start = new MemberStart(configuration, {
     logger: memberLogger(options, configuration, words),
     version: readVersion(),
     isEmbedded: true,
   });
   await start.underWay(signal).catch((error: unknown) => {
-    const isAlone = error instanceof ServerError && error.code === 'runs-alone' && !canGrow;
-    throw isAlone ? new ConfigurationError([growingTooFast]) : words.error(error);
+    throw words.error(error);
   });
   let member: EmbeddedMember | null = null;
   try {

@@ -48,7 +48,7 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
     : advice`${{ kind: 'move-member', id: own.id.toString(16), peerUrls: [peerUrl] }}, `;
   throw new ServerError(
     'runs-alone',
-    advice`${dataDir} holds a cluster of ${name} alone, and ${setting(discovery === null ? 'initial-cluster' : 'discovery-srv')} now names others, which would be a second cluster. Nothing was changed. To begin without this data, move the directory away. To keep it, start with ${flags({ 'initial-cluster': `${name}=${peerUrl}` })}, ${move}and add each of the others with an empty directory: ${{ kind: 'add-member', ...next }}`,
+    advice`${dataDir} holds a cluster of ${name} alone, and ${setting(discovery === null ? 'initial-cluster' : 'discovery-srv')} now names others, which would be a second cluster. Its keys are untouched. To begin without this data, move the directory away. To keep it, start with ${flags({ 'initial-cluster': `${name}=${peerUrl}` })}, ${move}and add each of the others with an empty directory: ${{ kind: 'add-member', ...next }}`,
   );
 }
 
