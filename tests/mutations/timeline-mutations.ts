@@ -58,12 +58,24 @@ export const timelineMutations: readonly Mutation[] = [
     fault: 'a damaged member quarantines its data, and joins a cluster of another timeline',
     edits: [
       {
-        file: 'packages/replica/src/membership/decide-start.ts',
+        file: 'packages/replica/src/membership/start/decide-start.ts',
         find: 'findOtherTimeline(running, former)',
         replace: 'findOtherTimeline(running, null)',
       },
     ],
     detectors: [slips(300)],
+  },
+  {
+    name: 'endless-search-raises-alarm',
+    fault: 'any backup that turns up after the bootstrap stops the cluster, also that of staging',
+    edits: [
+      {
+        file: 'packages/replica/src/membership/start/decide-start.ts',
+        find: 'isWrittenBeforeBootstrap && (isInFolder || note.awaitsBucket)',
+        replace: 'true',
+      },
+    ],
+    detectors: [slips(100)],
   },
   {
     name: 'rollback-not-noticed',

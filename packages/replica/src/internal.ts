@@ -7,16 +7,18 @@ export { type ChainCheck, chainCheckers } from './shipper/chain-check.ts';
 export { Rotation } from './reads/rotation.ts';
 export { defaultRetention, type RetentionPolicy } from './options/history-options.ts';
 export { type Admission, admit } from './membership/admission.ts';
+export { type Asked, type Description, findOwn } from './membership/start/answers.ts';
+export { BootstrapGuard, type BootstrapGuardOptions } from './membership/start/bootstrap-guard.ts';
+export { defaultStartLimits, mustBeAdded } from './membership/start/decide-start.ts';
 export {
-  type Asked,
-  type Description,
-  findOwn,
-  decideStart,
-  type Found,
-  hasRunBefore,
-  type Joined,
-  type StartDecision,
-} from './membership/decide-start.ts';
+  type BackupQuery,
+  emptyRevision,
+  isOfInitialMembers,
+  type OwnBackup,
+} from './membership/start/own-backup.ts';
+export { runStart, type StartPeers } from './membership/start/run-start.ts';
+export type { Joined, StartLimits, StartOutcome, StartSettings } from './membership/start/start-facts.ts';
+export { sleep } from './pause.ts';
 export { hasRestoredState, sourcesOf } from './sources-of.ts';
 export {
   areOfOtherTimelines,

@@ -14,7 +14,7 @@ import {
 import type { BackupState } from '@quorate/protocol';
 import { logged } from '@quorate/protocol/internal';
 import { type Logger, type Replica, ReplicaError } from '@quorate/replica';
-import { CleanupStack } from '@quorate/replica/internal';
+import { type BootstrapGuard, CleanupStack } from '@quorate/replica/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { BcryptThreads } from './authentication/bcrypt-threads.ts';
 import { openTokens } from './authentication/open-tokens.ts';
@@ -27,7 +27,7 @@ import { Fronts } from './fronts/fronts.ts';
 import { WaitingPorts, type WaitingPortsOptions } from './fronts/waiting/waiting-ports.ts';
 import { announce, announceReady } from './lifecycle/announce.ts';
 import { BackupSchedule } from './lifecycle/backup/backup-schedule.ts';
-import type { BootstrapGuard, BootstrapGuardOptions } from './lifecycle/backup/bootstrap-guard.ts';
+import type { GuardOptions } from './lifecycle/backup/guard-backups.ts';
 import type { MemberBackup } from './lifecycle/backup/member-backup.ts';
 import { type MemberHost, openConfiguredMember } from './lifecycle/configured-member.ts';
 import { discoverMembers } from './lifecycle/discovery/discover-members.ts';
@@ -137,8 +137,7 @@ async function start(
   const { waiting, onWaiting } = serveWaiting(configuration, { ...shared, ...memory, ports }, parts);
   const backups = { backup: backup?.options };
   const bootstrapGuard = await loadBootstrapGuard({ ...shared, ...backups, configuration, initialMembers });
-  const objectToBootstrap = bootstrapGuard?.objection.bind(bootstrapGuard);
-  const host = { ...shared, ...network, ...memory, ...backups, onWaiting, objectToBootstrap };
+  const host = { ...shared, ...network, ...memory, ...backups, onWaiting, bootstrapGuard };
   // These can refuse the start, so they come before the data is touched.
   const keys = { current: () => replica.store.auth.tokenKey };
   const tokens = await openTokens(configuration, keys, clock, logger);
@@ -461,8 +460,8 @@ async function loadBackup(
   return openMemberBackup(continuousBackup, logger.child({ component: 'backup' }));
 }
 
-async function loadBootstrapGuard(options: BootstrapGuardOptions): Promise<BootstrapGuard | undefined> {
+async function loadBootstrapGuard(options: GuardOptions): Promise<BootstrapGuard | undefined> {
   if (options.backup === undefined && options.configuration.backupDir === null) return undefined;
-  const guard = await import('./lifecycle/backup/bootstrap-guard.ts');
-  return new guard.BootstrapGuard({ ...options, logger: options.logger.child({ component: 'backup' }) });
+  const { guardBackups } = await import('./lifecycle/backup/guard-backups.ts');
+  return guardBackups({ ...options, logger: options.logger.child({ component: 'backup' }) });
 }

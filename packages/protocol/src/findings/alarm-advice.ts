@@ -7,7 +7,7 @@ export const alarmAdvice: Readonly<Record<AlarmType, string>> = {
   CORRUPT:
     'The members compare their data and repair differences. If the alarm persists, see "A member is damaged" in docs/operating/troubleshooting.md.',
   STALE:
-    'Delete no data directory and no backup before you have chosen. To keep the writes that the cluster lacks, stop all members, and start them on the data that has those writes, or restore the backup that has them. To keep the data of the cluster and give up those writes, run "quorate alarm disarm". See docs/operating/troubleshooting.md#the-alarm-stale.',
+    'Compare both sides first: the alarm describes them, and "quorate backup list" shows each chain. If another cluster, such as staging or a clone, shares the backup URL, nothing may be missing here. Delete no data directory and no backup before you have chosen. To keep the writes that the cluster lacks, stop all members, and start them on the data that has those writes, or restore the backup that has them. To keep the data of the cluster and give up those writes, run "quorate alarm disarm". See docs/operating/troubleshooting.md#the-alarm-stale.',
   UNKNOWN: 'A newer version of Quorate raised this alarm: run "quorate doctor" of that version.',
 };
 

@@ -120,7 +120,7 @@ export class StaleCheck {
 
   #describe({ chain, end }: Loss): string {
     const own = this.#parts.history.summary() ?? `revision ${this.#driver.store.revision}`;
-    return `the backup in ${this.#options.bucket.url} has acknowledged writes that this cluster lacks, as when its members have started on old copies of their data directories. The backup's chain ${chain} reaches revision ${end.revision} at ${formatDate(end.wallMs)}; the cluster has ${own}. To keep the backup's data, stop all members, and put the real directories back or restore the backup. To keep the cluster's data, run "quorate alarm disarm". Revisions and fencing tokens are then given out again`;
+    return `the backup in ${this.#options.bucket.url} has acknowledged writes that this cluster lacks, as when its members have started on old copies of their data directories. The backup's chain ${chain} reaches revision ${end.revision} at ${formatDate(end.wallMs)}; the cluster has ${own}. Compare both sides first: if that chain is from a clone with the same backup URL, nothing is lost here. To keep the backup's data, stop all members, and put the real directories back or restore the backup. To keep the cluster's data, run "quorate alarm disarm". Revisions and fencing tokens are then given out again`;
   }
 }
 

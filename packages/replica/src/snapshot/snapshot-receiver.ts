@@ -1,6 +1,7 @@
 import type { MemberId, MonotonicMs } from '@quorate/raft';
 import { type IncomingSnapshot, type SnapshotOffer, StorageError } from '@quorate/storage';
 import { PeerCallError, type PeerRequest, type ResponseTo } from '../peers/peer-call.ts';
+import { sleep } from '../pause.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { SnapshotOptions, TransferLimits } from '../options/snapshot-options.ts';
@@ -233,15 +234,4 @@ class ProgressTimeout {
   renew(): void {
     this.#sinceMs = this.#clock.monotonicMs();
   }
-}
-
-/** Resolves after that time, or at once when the signal is given. */
-async function sleep(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const timer = clock.setTimer(ms, resolve);
-  const wake = (): void => resolve();
-  signal.addEventListener('abort', wake);
-  await promise;
-  signal.removeEventListener('abort', wake);
-  timer.cancel();
 }

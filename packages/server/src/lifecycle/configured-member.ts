@@ -62,7 +62,7 @@ export type MemberHost = JoiningHooks & {
   /** Undefined: there is no continuous backup. */
   readonly backup: BackupOptions | undefined;
   readonly isEmbedded?: boolean | undefined;
-  readonly objectToBootstrap?: BootstrapOrJoinOptions['objectToBootstrap'];
+  readonly bootstrapGuard?: BootstrapOrJoinOptions['bootstrapGuard'];
   /** Cancels the start. */
   readonly signal: AbortSignal | undefined;
 };

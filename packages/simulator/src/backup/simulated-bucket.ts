@@ -17,6 +17,9 @@ export type BucketChange = {
 /** A host without a member, which only the faults of the whole bucket reach. */
 export const operatorHost = -1;
 
+/** Every call of a real bucket ends, too. This is longer than any time limit of a simulated member. */
+const hangMaxUs = 15_000_000;
+
 type Caller = { readonly host: number; readonly life: Life; readonly signal: AbortSignal | undefined };
 
 /** The bucket of a run. A request that is under way takes effect even if its process has died, or has given it up. */
@@ -31,6 +34,8 @@ export class SimulatedBucket {
   readonly #trace: Trace;
   readonly #random: RandomStream;
   #faults: readonly BucketFault[];
+  /** By host, when a fault has last met one of its requests. */
+  readonly disturbedAtUs = new Map<number, number>();
 
   constructor(plan: BackupPlan, kernel: Kernel, trace: Trace, random: RandomStream) {
     this.#plan = plan;
@@ -38,6 +43,10 @@ export class SimulatedBucket {
     this.#trace = trace;
     this.#random = random;
     this.#faults = plan.faults;
+  }
+
+  addFault(fault: BucketFault): void {
+    this.#faults = [...this.#faults, fault];
   }
 
   endFaults(): void {
@@ -96,7 +105,9 @@ export class SimulatedBucket {
     } else if (this.#has('late-effects', host)) {
       life.after(delayUs(), fail);
       this.#kernel.schedule(this.#random.integer(1_000_000), effect);
-    } else if (!this.#has('hanging', host)) {
+    } else if (this.#has('hanging', host)) {
+      life.after(hangMaxUs, fail);
+    } else {
       this.#kernel.schedule(delayUs(), () => {
         const result = effect();
         const isLost = this.#has('lost-answers', host) && this.#random.chance(0.5);
@@ -108,12 +119,14 @@ export class SimulatedBucket {
 
   #has(kind: BucketFault['kind'], host: number): boolean {
     const nowMs = this.#kernel.nowUs / 1000;
-    return this.#faults.some(
+    const has = this.#faults.some(
       (fault) =>
         fault.kind === kind &&
         (fault.host ?? host) === host &&
         nowMs >= fault.atMs &&
         nowMs < fault.atMs + fault.forMs,
     );
+    if (has) this.disturbedAtUs.set(host, this.#kernel.nowUs);
+    return has;
   }
 }

@@ -42,6 +42,7 @@ export type ClusterParts = {
 
 /** The members of a run, and the network between them. */
 export class Cluster {
+  readonly kernel: Kernel;
   readonly network: Network;
   /** All current and former members. */
   readonly members: SimulatedMember[];
@@ -59,6 +60,7 @@ export class Cluster {
   constructor(parts: ClusterParts) {
     this.#parts = parts;
     const { plan, kernel, trace, audience } = parts;
+    this.kernel = kernel;
     this.network = new Network({
       kernel,
       random: seededRandom(plan.seed, 'network'),

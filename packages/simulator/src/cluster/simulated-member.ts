@@ -89,6 +89,8 @@ export type MemberParts = {
   readonly audience: Audience;
   /** The continuous backup of a process. Default: none. */
   readonly backupOf?: ((host: number, life: Life) => MemberOptions['backup']) | undefined;
+  /** The last step of a start, before the process takes clients. Default: none. */
+  readonly afterOpening?: (replica: Replica) => Promise<void>;
   /** Called when a process could not start or stopped itself. It has already ended. */
   readonly ended: (member: SimulatedMember, end: ProcessEnd) => void;
 };
@@ -221,12 +223,11 @@ export class SimulatedMember {
   }
 
   /** Starts a process, unless one runs. Its start is complete when `replica` is not null. */
-  start(): void {
+  start(life: Life = new Life(this.#parts.kernel)): void {
     if (this.#process !== null) {
       return;
     }
     const { kernel, skew, trace } = this.#parts;
-    const life = new Life(kernel);
     const process: Process = {
       life,
       clock: new SimulatedClock(kernel, life, skew),
@@ -342,7 +343,9 @@ export class SimulatedMember {
         }
       },
     });
-    return openMember(this.#optionsOf(process, fileSystem));
+    const replica = await openMember(this.#optionsOf(process, fileSystem));
+    await this.#parts.afterOpening?.(replica);
+    return replica;
   }
 
   #optionsOf(process: Process, fileSystem: MemoryFileSystem): MemberOptions {

@@ -6,7 +6,7 @@ import type { SimulatedMember } from '../cluster/simulated-member.ts';
 import type { Trace } from '../kernel/trace.ts';
 import { urlOfHost } from '../network/host-url.ts';
 import type { MembershipFault } from '../plan/fault.ts';
-import { WipedHost } from './wiped-host.ts';
+import { returnWipedHost } from './wiped-host.ts';
 
 /** The time limit of a change. */
 const patienceMs = 3000;
@@ -118,7 +118,7 @@ export class MembershipDriver {
     if (spare === null) return;
     cluster.lose(former);
     // Nobody handles a rejection, so that the run is judged to have failed.
-    void new WipedHost({ cluster, random: this.#random, trace: this.#trace, former, spare }).return();
+    void returnWipedHost({ cluster, random: this.#random, trace: this.#trace, former, spare });
   }
 
   /** A random voter, if the cluster keeps its quorum without it. */

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
-import type { MemberId } from '@quorate/raft';
 import type { RandomStream } from '@quorate/raft/testing';
-import { ReplicaError } from '@quorate/replica';
-import { type Admission, admit, type Asked, decideStart } from '@quorate/replica/internal';
+import { runStart, type StartOutcome, type StartSettings } from '@quorate/replica/internal';
 import type { Cluster } from '../cluster/cluster.ts';
 import { clusterId, type SimulatedMember } from '../cluster/simulated-member.ts';
+import { SimulatedStartPeers, startLimits } from '../cluster/simulated-start.ts';
+import { storyLogger } from '../cluster/story-logger.ts';
+import { Life } from '../host/life.ts';
+import { SimulatedClock } from '../host/simulated-clock.ts';
 import type { Trace } from '../kernel/trace.ts';
-import { hostOfUrl, urlOfHost } from '../network/host-url.ts';
-
-const timeoutMs = 1000;
-const retryMs = 200;
+import { urlOfHost } from '../network/host-url.ts';
 
 type WipedHostParts = {
   readonly cluster: Cluster;
@@ -21,99 +20,73 @@ type WipedHostParts = {
   readonly spare: number;
 };
 
-/** A host whose data is lost or damaged. It returns as a new member by the decisions of a server, over the faulty network. */
-export class WipedHost {
-  readonly #parts: WipedHostParts;
-
-  constructor(parts: WipedHostParts) {
-    this.#parts = parts;
-  }
-
-  /** Resolves when the new member has started. Rejects if it would run with its old id, or bootstrap a cluster. */
-  async return(): Promise<void> {
-    const { cluster, random, trace, former, spare } = this.#parts;
-    const { host, name, id: memberId } = former.identity;
-    const peerUrl = urlOfHost(host);
-    const ids = { clusterId, memberId };
-    let isDamaged = random.chance(0.5);
-    const { history } = former;
-    const isInitialMember = !isDamaged && memberId === BigInt(host + 1);
-    let admittedAs: MemberId | null = null;
-    cluster.returning.add(name);
-    for (;;) {
-      // The process restarts at times, and forgets its admission.
-      if (random.chance(0.1)) admittedAs = null;
-      const urls = new Set(cluster.members.map(({ identity }) => urlOfHost(identity.host)));
-      const decision = await decideStart({
-        ...{ name, peerUrl, admittedAs, heardOf: 0 },
-        others: [...urls].filter((url) => url !== peerUrl),
-        initialMember: isInitialMember ? ids : null,
-        former: isDamaged ? { ...ids, ...(history && { history }) } : null,
-        ask: async (url) => this.#ask(url),
-      });
-      if (decision.kind === 'join') {
-        assert.equal(
-          cluster.memberOf(decision.joined.memberId),
-          null,
-          `${name} joins with an id that has run`,
-        );
-        trace.story(name, 'returns as a new member');
-        cluster.returning.delete(name);
-        cluster.rejoin(host, decision.joined, spare);
-        return;
-      }
-      if (decision.kind === 'apply') {
-        admittedAs = (await this.#apply(random.pick(decision.urls), decision.admission)) ?? admittedAs;
-      } else if (decision.kind === 'other-history' && history === undefined) {
-        trace.story(name, 'has damaged data without a history id, which the operator moves away');
-        isDamaged = false;
-      } else {
-        assert(decision.kind === 'wait', `${name} decides ${decision.kind} beside its cluster`);
-        trace.story(name, String(decision.reason));
-      }
-      await new Promise<void>((resolve) => {
-        cluster.afterMs(retryMs, resolve);
-      });
+/**
+ * Lets a host whose data is lost or damaged return as a new member, over the faulty network. Resolves when that member has started.
+ * Rejects if it would run with its old id, or bootstrap a cluster.
+ */
+export async function returnWipedHost(parts: WipedHostParts): Promise<void> {
+  const { cluster, random, trace, former, spare } = parts;
+  const { host, name, id: memberId } = former.identity;
+  const { history } = former;
+  const ids = { clusterId, memberId };
+  let isDamaged = random.chance(0.5);
+  const isListed = !isDamaged && memberId === BigInt(host + 1);
+  cluster.returning.add(name);
+  for (;;) {
+    const outcome = await runProcess(parts, {
+      ...{ name, peerUrl: urlOfHost(host), ids, isListed },
+      ...{ state: 'auto', hasSecret: true, canApply: true, waitsForBackup: false },
+      listed: cluster.members.map(({ identity }) => urlOfHost(identity.host)),
+      directory: isDamaged
+        ? { kind: 'unusable', owner: { ...ids, ...(history && { history }) } }
+        : { kind: 'empty' },
+      limits: { ...startLimits, listenMs: 0 },
+    });
+    if (outcome === null) continue;
+    if (outcome.kind === 'join') {
+      assert.equal(cluster.memberOf(outcome.joined.memberId), null, `${name} joins with an id that has run`);
+      trace.story(name, 'returns as a new member');
+      cluster.returning.delete(name);
+      cluster.rejoin(host, outcome.joined, spare);
+      return;
     }
+    const decided = outcome.kind === 'refuse' ? outcome.code : outcome.kind;
+    assert(
+      decided === 'other-history' && history === undefined,
+      `${name} decides ${decided} beside its cluster`,
+    );
+    trace.story(name, 'has damaged data without a history id, which the operator moves away');
+    isDamaged = false;
   }
+}
 
-  async #ask(url: string): Promise<Asked> {
-    const description = await this.#call(url, async (member) => member.describe());
-    return description === null ? { url, problem: 'no answer', isUnknown: false } : { url, description };
-  }
-
-  async #apply(url: string, admission: Admission): Promise<MemberId | null> {
-    return this.#call(url, async ({ replica, release, identity }) => {
-      if (replica === null || release === 'old') return null;
-      try {
-        return await admit(replica, admission, { deadlineMs: replica.clock.monotonicMs() + timeoutMs });
-      } catch (error) {
-        if (!(error instanceof ReplicaError)) throw error;
-        this.#parts.trace.story(identity.name, `cannot admit ${admission.name}: ${error.code}`);
-        return null;
-      }
-    });
-  }
-
-  /** Null if the request or the answer is lost or late. A late request still takes effect. */
-  async #call<Answer>(
-    url: string,
-    work: (member: SimulatedMember) => Promise<Answer>,
-  ): Promise<Answer | null> {
-    const { cluster, former } = this.#parts;
-    const { paths } = cluster.network;
-    const [here, there] = [former.identity.host, hostOfUrl(url)];
-    const { promise, resolve } = Promise.withResolvers<Answer | null>();
-    const send = (from: number, to: number, arrive: () => void): void => {
-      if (!paths.isBlocked(from, to)) cluster.afterMs(paths.delayUs(from, to) / 1000, arrive);
-    };
-    const answer = (value: Answer | null): void => send(there, here, () => resolve(value));
-    cluster.afterMs(timeoutMs, () => resolve(null));
-    send(here, there, () => {
-      const member = cluster.at(there);
-      if (member === undefined || member.life === null) answer(null);
-      else member.life.after(0, () => void work(member).then(answer));
-    });
-    return promise;
-  }
+/** Resolves with null if the process is stopped first, as after one round in ten. The next one has forgotten its admission. */
+async function runProcess(
+  { cluster, random, trace, former }: WipedHostParts,
+  settings: StartSettings,
+): Promise<StartOutcome | null> {
+  const { kernel, network } = cluster;
+  const life = new Life(kernel);
+  const stop = new AbortController();
+  const peers = new SimulatedStartPeers({
+    kernel,
+    network,
+    life,
+    host: former.identity.host,
+    hosts: cluster,
+  });
+  return runStart(settings, {
+    peers: {
+      port: peers.port,
+      apply: async (url, admission) => peers.apply(url, admission),
+      ask: async (url) => {
+        // Each round asks the process's own URL once.
+        if (url === settings.peerUrl && random.chance(0.1)) stop.abort();
+        return peers.ask(url);
+      },
+    },
+    clock: new SimulatedClock(kernel, life, former.skew),
+    logger: storyLogger(trace, settings.name),
+    signal: stop.signal,
+  }).finally(() => life.kill());
 }

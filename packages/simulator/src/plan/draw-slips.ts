@@ -30,7 +30,15 @@ export type OldCopies = {
   readonly keeps: 'real' | 'copies';
 };
 
+/** Staging and production have the same options, and so one cluster id and one backup URL. Staging starts first. */
+export type SharedBackup = {
+  /** When staging takes writes, as seen from production's bootstrap. Earlier ones are out of sight at that moment. */
+  readonly writes: 'before' | 'after';
+  readonly isDownAtStart: boolean;
+};
+
 export type Slip =
+  | ({ readonly kind: 'shared-backup-url' } & SharedBackup)
   | ({ readonly kind: 'old-copies' } & OldCopies)
   | ({ readonly kind: 'missing-volumes' } & Swap)
   /** All hosts stop when one of those that come back has so many entries on its disk. */
@@ -47,6 +55,7 @@ export const slipKinds = [
   'reused-addresses',
   'rollback',
   'old-copies',
+  'shared-backup-url',
 ] as const satisfies readonly Slip['kind'][];
 
 export const slipTroubles = [
@@ -70,6 +79,11 @@ export type SlipPlan = Slip & {
   readonly troubles?: readonly SlipTrouble[];
   /** Whether all members keep a continuous backup in one bucket. Default false. */
   readonly hasBackup?: boolean;
+  /** Whether that bucket is a folder, and whether the members have `--wait-for-backup`. Default false. */
+  readonly isFolder?: boolean;
+  readonly waitsForBackup?: boolean;
+  /** Whether a second cluster has `--start-empty` at once. Default: it gets that when a member has refused to start. */
+  readonly startsEmpty?: boolean;
 };
 
 /** What happens beside the slip. Partitions, faults of disks and a backup are drawn independently. */
@@ -85,13 +99,29 @@ export function drawSlipTroubles(random: RandomStream): Pick<SlipPlan, 'troubles
 
 /** Old copies have more variants than any other slip. */
 const oldCopiesChance = 0.4;
+const sharedBackupChance = 0.12;
 
 export function drawSlips(random: RandomStream, members: number): SlipPlan {
+  const slip = drawSlipOfVolumes(random, members);
+  const options = {
+    isFolder: random.chance(0.4),
+    waitsForBackup: random.chance(0.2),
+    startsEmpty: random.chance(0.5),
+  };
+  if (!random.chance(sharedBackupChance)) return { ...slip, ...options };
+  const { isToldNew, replacesItself } = slip;
+  const shared = { writes: random.pick(['before', 'after'] as const), isDownAtStart: random.chance(0.3) };
+  return { kind: 'shared-backup-url', isToldNew, replacesItself, ...options, ...shared };
+}
+
+function drawSlipOfVolumes(random: RandomStream, members: number): SlipPlan {
   const isToldNew = random.chance(0.5);
   const replacesItself = random.chance(0.5) || !isToldNew;
   const settings = { isToldNew, replacesItself };
   // A rollback needs a peer that notices it.
-  const kinds = slipKinds.filter((kind) => kind !== 'old-copies' && (members > 1 || kind !== 'rollback'));
+  const kinds = slipKinds
+    .filter((kind) => kind !== 'old-copies' && kind !== 'shared-backup-url')
+    .filter((kind) => members > 1 || kind !== 'rollback');
   const other = random.pick([...kinds, 'missing-volumes'] as const);
   const swap = drawSwap(random, members, replacesItself);
   const kind = random.chance(oldCopiesChance) ? 'old-copies' : other;

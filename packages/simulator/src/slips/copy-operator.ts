@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
-import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
-import { ReplicaError } from '@quorate/replica';
 import type { OldCopies } from '../plan/draw-slips.ts';
-import { rootAuthor } from '../workload/root-author.ts';
 import { chooseSide, type BranchChoice } from './choose-side.ts';
 import type { CopyJudge } from './copy-judge.ts';
 import { HostControl } from './host-control.ts';
@@ -130,7 +127,7 @@ export class CopyOperator {
         return world.slips.replacesItself ? refusal === 'other-history' : refusal !== null;
       };
       await this.#control.until(`the member on ${volume.name} serves or stops`, () => {
-        this.#disarm();
+        this.#control.disarm();
         return client.served.has(volume) || needsOperator();
       });
       if (!needsOperator()) continue;
@@ -141,7 +138,7 @@ export class CopyOperator {
     await this.#awaitService(writes);
     if (backup !== null) {
       const isBackedUp = async (): Promise<boolean> => {
-        this.#disarm();
+        this.#control.disarm();
         return backup.has(writes);
       };
       await this.#control.until('the backup has the data that is kept', isBackedUp, 300);
@@ -155,7 +152,7 @@ export class CopyOperator {
     client.served.clear();
     const written = client.writtenAt(volumes);
     await this.#control.until(`${volumes.map(({ name }) => name).join(', ')} serve`, () => {
-      this.#disarm();
+      this.#control.disarm();
       return volumes.every((volume) => client.served.has(volume)) && client.writtenAt(volumes) > written;
     });
     for (const { store } of this.#control.replicasOf(volumes)) {
@@ -164,22 +161,6 @@ export class CopyOperator {
         world.report({
           property: 'kept-copies',
           explanation: `the side that is kept serves without ${lost}`,
-        });
-    }
-  }
-
-  /** Asks the leader to clear the alarms STALE. A failure is left to the next call. */
-  #disarm(): void {
-    const { world, hosts } = this.#parts;
-    const replica = hosts.find(({ member }) => member?.core?.role === 'leader')?.replica ?? null;
-    if (replica === null || replica.store.isInstalling) return;
-    for (const raised of replica.store.alarms().filter(({ alarm }) => alarm === AlarmType.STALE)) {
-      world.trace.story('operator', 'disarms the alarm STALE');
-      const call = { deadlineMs: replica.clock.monotonicMs() + 1000, author: rootAuthor };
-      replica
-        .propose({ $case: 'alarm', alarm: { ...raised, action: AlarmAction.DEACTIVATE } }, call)
-        .catch((error: unknown) => {
-          if (!(error instanceof ReplicaError)) throw error;
         });
     }
   }

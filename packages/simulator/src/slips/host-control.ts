@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
-import type { Replica } from '@quorate/replica';
+import { type Replica, ReplicaError } from '@quorate/replica';
 import { clusterId } from '../cluster/simulated-member.ts';
+import { rootAuthor } from '../workload/root-author.ts';
 import { isPublished, type SlipClient } from './slip-client.ts';
 import type { SlipHost } from './slip-host.ts';
 import type { SlipWorld } from './slip-world.ts';
@@ -28,6 +30,7 @@ export class HostControl {
       name,
       clusterId,
       tokenHash: 1n,
+      startsEmpty: name === 'second' && this.#world.slips.startsEmpty === true,
       initialMembers: initialMembersOf(
         this.#hosts.map((_, host) => host),
         0,
@@ -86,6 +89,22 @@ export class HostControl {
     for (const [at, volume] of volumes.entries()) {
       if (at > 0) await this.pause(gapsMs);
       this.hostOf(volume).start(volume);
+    }
+  }
+
+  /** Asks the leader to clear the alarms STALE. A failure is left to the next call. */
+  disarm(): void {
+    const [world, hosts] = [this.#world, this.#hosts];
+    const replica = hosts.find(({ member }) => member?.core?.role === 'leader')?.replica ?? null;
+    if (replica === null || replica.store.isInstalling) return;
+    for (const raised of replica.store.alarms().filter(({ alarm }) => alarm === AlarmType.STALE)) {
+      world.trace.story('operator', 'disarms the alarm STALE');
+      const call = { deadlineMs: replica.clock.monotonicMs() + 1000, author: rootAuthor };
+      replica
+        .propose({ $case: 'alarm', alarm: { ...raised, action: AlarmAction.DEACTIVATE } }, call)
+        .catch((error: unknown) => {
+          if (!(error instanceof ReplicaError)) throw error;
+        });
     }
   }
 

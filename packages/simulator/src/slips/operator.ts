@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Replica } from '@quorate/replica';
 import { clusterId } from '../cluster/simulated-member.ts';
-import type { Beginning, Swap } from '../plan/draw-slips.ts';
+import type { Beginning, SharedBackup, Swap } from '../plan/draw-slips.ts';
 import { initialMembersOf, HostControl } from './host-control.ts';
 import type { SlipBackup } from './slip-backup.ts';
 import type { SlipClient } from './slip-client.ts';
@@ -16,6 +16,8 @@ const restoredClusterId = clusterId + 1n;
 export type OperatorParts<Judge> = {
   readonly world: SlipWorld;
   readonly hosts: readonly SlipHost[];
+  /** The hosts of a second cluster, if the slip has one. */
+  readonly stagingHosts: readonly SlipHost[];
   readonly judge: Judge;
   readonly client: SlipClient;
   readonly troublemaker: Troublemaker;
@@ -26,6 +28,7 @@ export type OperatorParts<Judge> = {
 export class Operator {
   readonly #world: SlipWorld;
   readonly #hosts: readonly SlipHost[];
+  readonly #stagingHosts: readonly SlipHost[];
   readonly #judge: SlipJudge;
   readonly #client: SlipClient;
   readonly #troublemaker: Troublemaker;
@@ -35,9 +38,10 @@ export class Operator {
   /** The content of the snapshot that is restored. */
   #snapshot: readonly Uint8Array[] = [];
 
-  constructor({ world, hosts, judge, client, troublemaker, backup }: OperatorParts<SlipJudge>) {
+  constructor({ world, hosts, stagingHosts, judge, client, troublemaker, backup }: OperatorParts<SlipJudge>) {
     this.#world = world;
     this.#hosts = hosts;
+    this.#stagingHosts = stagingHosts;
     this.#judge = judge;
     this.#client = client;
     this.#troublemaker = troublemaker;
@@ -48,6 +52,7 @@ export class Operator {
 
   async run(): Promise<void> {
     this.#troublemaker.start();
+    this.#disarmFromNowOn();
     await this.#slip();
     this.#troublemaker.stop();
     this.#backup?.bucket.endFaults();
@@ -79,6 +84,7 @@ export class Operator {
   async #slip(): Promise<void> {
     const { slips } = this.#world;
     assert(slips.kind !== 'old-copies');
+    if (slips.kind === 'shared-backup-url') return this.#shareBackup(slips);
     let first = await this.#begin(this.#control.setUp('first'), this.#all, 'bootstrap');
     if (slips.kind === 'interrupted-bootstrap') {
       await this.#interrupt(slips.entries, slips.back);
@@ -110,6 +116,54 @@ export class Operator {
       case 'rollback':
         return this.#rollBack(first, slips.host);
     }
+  }
+
+  /** The operator keeps a cluster that began empty. The judge has seen the alarm by then. */
+  #disarmFromNowOn(): void {
+    this.#control.disarm();
+    this.#world.kernel.schedule(500_000, () => this.#disarmFromNowOn());
+  }
+
+  /** Bootstraps production beside the backup of staging, which has no write yet or is out of sight. */
+  async #shareBackup({ writes, isDownAtStart }: SharedBackup): Promise<void> {
+    const { kernel, slips } = this.#world;
+    const backup = this.#backup;
+    assert(backup !== null);
+    const { objects } = backup.bucket.content;
+    const control = new HostControl(this.#world, this.#stagingHosts, this.#client);
+    const setup = control.setUp('staging');
+    const staging = this.#all.map((host) => control.newVolume(setup, host, setup.name));
+    const writeInStaging = async (): Promise<void> => {
+      this.#client.spared = null;
+      await control.establish(staging);
+      await control.until('staging acknowledges a write', () => this.#client.writtenAt(staging) > 0);
+      for (const timeline of this.#judge.servedTimelines) await this.#awaitBackup(backup, timeline);
+      for (const host of this.#stagingHosts) host.stop();
+      // Its last requests reach the bucket.
+      await control.pause([3000]);
+    };
+    this.#client.spared = setup;
+    await control.start(staging, [0, 20]);
+    await control.until('staging has a chain', () =>
+      objects.keys().some((name) => name.endsWith('.snapshot')),
+    );
+    if (writes === 'before') await writeInStaging();
+    const hidden = writes === 'before' && !isDownAtStart ? [...objects] : [];
+    for (const [name] of hidden) objects.delete(name);
+    if (isDownAtStart)
+      backup.bucket.addFault({ kind: 'down', atMs: kernel.nowUs / 1000, forMs: 6000, host: null });
+    const production = await this.#begin(this.#control.setUp('production'), this.#all, 'bootstrap');
+    await this.#control.establish(production);
+    for (const [name, bytes] of hidden) objects.set(name, bytes);
+    if (writes === 'after') await writeInStaging();
+    // A disk that fails can lose the note of the bootstrap.
+    const isWatched = production.every(({ hasFailed, setup: { startsEmpty } }) => !hasFailed && !startsEmpty);
+    if (writes === 'before' && isWatched && (isDownAtStart || slips.isFolder === true))
+      await control.until(
+        'production stops for the backup that it has missed',
+        () => this.#judge.figures.staleAlarms > 0,
+      );
+    else await control.pause([3000]);
   }
 
   /** Starts these hosts with new volumes, one after the other. */

@@ -15,7 +15,7 @@ const everyHost: Swap = {
 };
 
 async function run(
-  slip: Slip & Pick<SlipPlan, 'troubles' | 'hasBackup'>,
+  slip: Slip & Partial<SlipPlan>,
   isToldNew = false,
   seed = 1,
 ): Promise<SlipFigures & { readonly story: string }> {
@@ -71,13 +71,29 @@ test('two timelines share a bucket under partitions and faults of disks, and eac
   assert.equal((await run({ ...slip, troubles: slipTroubles, hasBackup: true })).story, story);
 });
 
+for (const [writes, isFolder, alarms] of [
+  ['after', true, 0],
+  ['before', false, 0],
+  ['before', true, 1],
+] as const) {
+  test(`staging writes to production's ${isFolder ? 'folder' : 'bucket'} ${writes} the bootstrap: ${alarms} alarms`, async () => {
+    const { timelines, staleAlarms } = await run({
+      kind: 'shared-backup-url',
+      writes,
+      isFolder,
+      isDownAtStart: false,
+    });
+    assert.deepEqual({ timelines, staleAlarms }, { timelines: 2, staleAlarms: alarms });
+  });
+}
+
 const oldCopies = { kind: 'old-copies', hosts: [0, 1, 2], taken: 'stopped', others: 'restart' } as const;
 
 test('a real volume that returns to old copies stops their cluster, and either side can be kept', async () => {
   for (const keeps of ['real', 'copies'] as const) {
-    // With this seed, the real cluster commits writes after its volumes are copied.
+    // With this seed, the real cluster commits writes after its volumes are copied, and the operator waits until the member stops.
     const slip = { ...oldCopies, back: [1], keeps };
-    const { timelines, otherTimelineStops, staleAlarms, story } = await run(slip, false, 3);
+    const { timelines, otherTimelineStops, staleAlarms, story } = await run(slip, false, 1);
     assert.deepEqual(
       { timelines, otherTimelineStops, staleAlarms },
       { timelines: 2, otherTimelineStops: 1, staleAlarms: 1 },

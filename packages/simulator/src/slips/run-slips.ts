@@ -32,7 +32,8 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
   const kernel = new Kernel();
   const trace = lines.on(kernel);
   const random = seededRandom(plan.seed, 'slips');
-  const network = new Network({ kernel, random, profile: plan.network, hostCount: plan.members, trace });
+  const newNetwork = (): Network =>
+    new Network({ kernel, random, profile: plan.network, hostCount: plan.members, trace });
   const outcome: { violation: Violation | null; isDone: boolean } = { violation: null, isDone: false };
   const report = (violation: Violation): void => {
     outcome.violation ??= violation;
@@ -41,17 +42,22 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
     const explanation = error instanceof Error ? (error.stack ?? error.message) : String(error);
     report({ property: 'broken-run', explanation });
   };
-  const world = { plan, slips, kernel, trace, network, random, report };
+  const world = { plan, slips, kernel, trace, network: newNetwork(), random, report };
   const hosts: SlipHost[] = [];
   const judge = slips.kind === 'old-copies' ? new CopyJudge(world, hosts) : new SlipJudge(report, hosts);
-  const backup = slips.hasBackup === true ? new SlipBackup(world, judge.timelines) : null;
-  while (hosts.length < plan.members)
-    hosts.push(new SlipHost(world, hosts, judge, (host, life) => backup?.optionsOf(host, life)));
+  const isShared = slips.kind === 'shared-backup-url';
+  const backup = slips.hasBackup === true || isShared ? new SlipBackup(world, judge.timelines) : null;
+  while (hosts.length < plan.members) hosts.push(new SlipHost(world, hosts, judge, backup));
+  // Staging has the same addresses in a network of its own.
+  const stagingHosts: SlipHost[] = [];
+  const stagingWorld = { ...world, network: newNetwork() };
+  while (isShared && stagingHosts.length < plan.members)
+    stagingHosts.push(new SlipHost(stagingWorld, stagingHosts, judge, backup));
   const troublemaker = new Troublemaker(world, hosts);
-  const client = new SlipClient(world, hosts, judge);
+  const client = new SlipClient(world, [...hosts, ...stagingHosts], judge);
   kernel.schedule(0, () => {
     client.start();
-    const parts = { world, hosts, client, troublemaker, backup };
+    const parts = { world, hosts, stagingHosts, client, troublemaker, backup };
     const operator =
       judge instanceof CopyJudge ? new CopyOperator({ ...parts, judge }) : new Operator({ ...parts, judge });
     operator.run().then(() => (outcome.isDone = true), broken);

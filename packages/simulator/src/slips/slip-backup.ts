@@ -1,7 +1,8 @@
-import { BackupError, type Chain, readCatalog, type Span } from '@quorate/backup/internal';
+import { BackupError, type Chain, parseObjectName, readCatalog, type Span } from '@quorate/backup/internal';
 import type { BackupReader, ChainFilter } from '@quorate/backup/internal/reader';
 import { seededRandom } from '@quorate/raft/testing';
 import type { BackupOptions } from '@quorate/replica';
+import { emptyRevision, type StartOutcome } from '@quorate/replica/internal';
 import { openMemoryReader, plainSealer } from '@quorate/replica/testing/plain-backup';
 import { strictObserver } from '../backup/drill.ts';
 import { SimulatedBucket } from '../backup/simulated-bucket.ts';
@@ -12,6 +13,7 @@ import { drawBackup } from '../plan/draw-backup.ts';
 import type { BackupPlan } from '../plan/plan.ts';
 import { keysOf } from './slip-judge.ts';
 import type { SlipWorld } from './slip-world.ts';
+import type { Volume } from './volume.ts';
 
 /** Old copies and real members may both have continued a chain. A restore then follows one of them, and says so. */
 const forkObserver: typeof strictObserver = {
@@ -26,11 +28,11 @@ export class SlipBackup {
   readonly bucket: SimulatedBucket;
   readonly #world: SlipWorld;
   readonly #plan: BackupPlan;
-  readonly #timelines: Pick<OneTimeline, 'observe'>;
+  readonly #timelines: Pick<OneTimeline, 'observe' | 'acknowledged'>;
   /** The writes that a restore gives, by chain and log index. */
   readonly #restored = new Map<string, readonly string[]>();
 
-  constructor(world: SlipWorld, timelines: Pick<OneTimeline, 'observe'>) {
+  constructor(world: SlipWorld, timelines: Pick<OneTimeline, 'observe' | 'acknowledged'>) {
     this.#world = world;
     this.#plan = drawBackup(seededRandom(world.plan.seed, 'slips.backup'), world.plan, true);
     this.#timelines = timelines;
@@ -44,7 +46,29 @@ export class SlipBackup {
 
   optionsOf(host: number, life: Life): BackupOptions {
     const { retentionMs, limits } = this.#plan;
-    return { bucket: this.bucket.connect(host, life), sealer: plainSealer(), retentionMs, limits };
+    const bucket = {
+      ...this.bucket.connect(host, life),
+      ...(this.#world.slips.isFolder === true && { url: 'file:///backup' }),
+    };
+    return { bucket, sealer: plainSealer(), retentionMs, limits };
+  }
+
+  /** Checks a refusal, and notes whether a bootstrap can be the cause of an alarm. */
+  decided(volume: Volume, outcome: StartOutcome, sinceUs: number): void {
+    const { slips, report } = this.#world;
+    const hasWrites = this.bucket.ever.objects
+      .keys()
+      .some((name) => (parseObjectName(name)?.revision ?? 0) > emptyRevision);
+    if (outcome.kind === 'refuse' && outcome.code === 'backup-exists' && !hasWrites)
+      report({
+        property: 'false-alarm',
+        explanation: `${volume.name} refuses to start beside a backup without writes`,
+      });
+    const wasDisturbed = (this.bucket.disturbedAtUs.get(volume.initialMember.host) ?? -1) >= sinceUs;
+    const wasHidden = slips.isFolder === true || (wasDisturbed && slips.waitsForBackup !== true);
+    // An earlier write may still be on its way to the bucket.
+    if (outcome.kind === 'bootstrap')
+      volume.hasMissedBackup = wasHidden && (hasWrites || this.#timelines.acknowledged.size > 0);
   }
 
   /** Whether one restore gives all these writes. Restores the end of every span, which must be a state of one timeline. */

@@ -3,7 +3,7 @@ import { toBytes } from '../workload/requests.ts';
 import { rootAuthor } from '../workload/root-author.ts';
 import type { SlipHost } from './slip-host.ts';
 import type { SlipWorld } from './slip-world.ts';
-import type { Volume } from './volume.ts';
+import type { Setup, Volume } from './volume.ts';
 
 const thinkMeanMs = 60;
 const deadlineMs = 1000;
@@ -18,6 +18,8 @@ export interface ClientWatcher {
 /** Writes new keys and reads all keys, at any host whose member is ready for clients, whatever timeline that has. */
 export class SlipClient {
   isWriting = false;
+  /** The cluster that gets no writes meanwhile. */
+  spared: Setup | null = null;
   /** The volumes whose members have answered a linearizable read since this was last cleared. */
   readonly served = new Set<Volume>();
   /** The number of acknowledged writes by the volume of the member that answered. */
@@ -46,7 +48,9 @@ export class SlipClient {
     const { volume, replica } = random.pick(this.#hosts);
     if (volume === null || replica === null || !isPublished(replica)) return;
     const call =
-      this.isWriting && random.chance(0.6) ? this.#write(volume, replica) : this.#read(volume, replica);
+      this.isWriting && volume.setup !== this.spared && random.chance(0.6)
+        ? this.#write(volume, replica)
+        : this.#read(volume, replica);
     void call.catch((error: unknown) => {
       if (!(error instanceof ReplicaError)) throw error;
       this.#world.trace.detail('client', () => `gets ${error.code} from ${volume.initialMember.name}`);

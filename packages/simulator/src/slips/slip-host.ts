@@ -1,11 +1,22 @@
-import { type Replica, ReplicaError } from '@quorate/replica';
-import { type Description, sourcesOf } from '@quorate/replica/internal';
+import assert from 'node:assert/strict';
+import { type BackupOptions, type Logger, type Replica, ReplicaError } from '@quorate/replica';
+import {
+  BootstrapGuard,
+  type Description,
+  runStart,
+  sourcesOf,
+  type StartOutcome,
+  type StartSettings,
+} from '@quorate/replica/internal';
 import { DataDirectory, type FileSystem, type Identity, StorageError } from '@quorate/storage';
 import { setAsideMember } from '@quorate/storage/internal';
 import { Audience, type RunObserver } from '../cluster/run-observer.ts';
-import { type MemberParts, SimulatedMember } from '../cluster/simulated-member.ts';
+import { SimulatedMember } from '../cluster/simulated-member.ts';
+import { type AskedHost, SimulatedStartPeers, startLimits } from '../cluster/simulated-start.ts';
+import { storyLogger } from '../cluster/story-logger.ts';
 import { Life } from '../host/life.ts';
-import { type AskedHost, StartSearch } from './start-search.ts';
+import { SimulatedClock } from '../host/simulated-clock.ts';
+import { urlOfHost } from '../network/host-url.ts';
 import type { SlipWorld } from './slip-world.ts';
 import { dataPath, type Volume } from './volume.ts';
 
@@ -27,17 +38,32 @@ export interface VolumeWatcher {
   replaces(volume: Volume, joined: Identity): void;
 }
 
+/** The bucket of the hosts, which also judges what they make of it. */
+export interface HostBackup {
+  optionsOf(host: number, life: Life): BackupOptions;
+  /** A process without usable data, which began at `sinceUs`, has decided. */
+  decided(volume: Volume, outcome: StartOutcome, sinceUs: number): void;
+}
+
 type Process =
   /** The process has no member yet. `answer` is what it tells others meanwhile. */
   | { readonly kind: 'seeking'; readonly life: Life; answer: Description | null }
   | { readonly kind: 'member'; readonly member: SimulatedMember; readonly owner: Identity };
+
+type ProcessParts = {
+  readonly life: Life;
+  readonly fileSystem: FileSystem;
+  readonly clock: SimulatedClock;
+  readonly logger: Logger;
+  readonly bootstrapGuard: BootstrapGuard | undefined;
+};
 
 /** A host that runs a server on whatever volume is mounted, and restarts it when it ends. */
 export class SlipHost implements AskedHost {
   readonly #world: SlipWorld;
   readonly #hosts: readonly SlipHost[];
   readonly #watcher: VolumeWatcher;
-  readonly #backupOf: MemberParts['backupOf'];
+  readonly #backup: HostBackup | null;
   #volume: Volume | null = null;
   #keptVolume: Volume | null = null;
   #process: Process | null = null;
@@ -46,9 +72,9 @@ export class SlipHost implements AskedHost {
     world: SlipWorld,
     hosts: readonly SlipHost[],
     watcher: VolumeWatcher,
-    backupOf: MemberParts['backupOf'],
+    backup: HostBackup | null,
   ) {
-    this.#backupOf = backupOf;
+    this.#backup = backup;
     this.#world = world;
     this.#hosts = hosts;
     this.#watcher = watcher;
@@ -65,6 +91,10 @@ export class SlipHost implements AskedHost {
 
   get replica(): Replica | null {
     return this.member?.replica ?? null;
+  }
+
+  get life(): Life | null {
+    return this.#process?.kind === 'seeking' ? this.#process.life : (this.member?.life ?? null);
   }
 
   describe(): Description | null {
@@ -112,42 +142,101 @@ export class SlipHost implements AskedHost {
     const process: Process = { kind: 'seeking', life: new Life(this.#world.kernel), answer: null };
     this.#process = process;
     process.life.after(delayMs * 1000, () => {
-      const found = this.#findOwner(process, volume, loss).catch((error: unknown) => {
+      const parts = this.#partsOf(process.life, volume);
+      const found = this.#findOwner(process, parts, volume, loss).catch((error: unknown) => {
         if (!volume.hasFailed || !isDiskError(error)) throw error;
         this.#world.trace.story(volume.initialMember.name, `ends itself while starting: ${error.message}`);
         volume.disk.killProcesses();
         return null;
       });
       void found.then((owner) => {
+        if (owner !== null) return this.#run(volume, owner, parts);
         process.life.kill();
-        if (owner === null) this.#seekAfter(restartDelayMs, volume, null);
-        else this.#run(volume, owner);
+        this.#seekAfter(restartDelayMs, volume, null);
       });
     });
+  }
+
+  #partsOf(life: Life, { initialMember: { host, name }, disk, setup }: Volume): ProcessParts {
+    const { kernel, trace, plan } = this.#world;
+    const parts = {
+      life,
+      fileSystem: disk.mount({ kernel, life, trace, who: name, reached: () => undefined }),
+      clock: new SimulatedClock(kernel, life, {
+        rate: plan.clockRates[host] ?? 1,
+        leapMs: 0,
+        wallOffsetMs: 0,
+      }),
+      logger: storyLogger(trace, name),
+    };
+    const backup = this.#backup?.optionsOf(host, life);
+    const bootstrapGuard =
+      backup &&
+      new BootstrapGuard({
+        ...parts,
+        ...{
+          backup,
+          folder: undefined,
+          dataDir: dataPath,
+          startsEmpty: setup.startsEmpty,
+          bootstrapId: setup.clusterId,
+        },
+        initialMembers: async () => ({ clusterId: setup.clusterId, members: setup.initialMembers }),
+        restoreStep: async ({ source }) => `restore ${source}`,
+      });
+    return { ...parts, bootstrapGuard };
+  }
+
+  #settingsOf(
+    { initialMember: { host, name }, setup, newIdentity: ids, isReplacement }: Volume,
+    owner: Identity | null,
+  ): StartSettings {
+    const { slips } = this.#world;
+    return {
+      ...{
+        name,
+        ids,
+        peerUrl: urlOfHost(host),
+        tokenHash: setup.tokenHash,
+        isListed: true,
+        limits: startLimits,
+      },
+      listed: setup.initialMembers.filter((each) => each.host !== host).map((each) => urlOfHost(each.host)),
+      state: isReplacement ? 'existing' : 'new',
+      hasSecret: isReplacement || !slips.isToldNew,
+      canApply: isReplacement || slips.replacesItself,
+      waitsForBackup: slips.waitsForBackup === true,
+      directory: owner === null ? { kind: 'empty' } : { kind: 'unusable', owner },
+    };
   }
 
   /** Resolves with the member that will run on the volume, or with null if the process refuses to start. */
   async #findOwner(
     process: Process & { kind: 'seeking' },
+    parts: ProcessParts,
     volume: Volume,
     loss: Loss | null,
   ): Promise<Identity | null> {
-    const [world, hosts, { life }] = [this.#world, this.#hosts, process];
-    const { kernel, trace } = world;
-    const fileSystem = volume.disk.mount({
-      kernel,
-      life,
-      trace,
-      who: volume.initialMember.name,
-      reached: () => undefined,
-    });
+    const { kernel, network, trace } = this.#world;
+    const { life, fileSystem } = parts;
+    const { host, name } = volume.initialMember;
     const former = await ownerOf(fileSystem);
     if (former !== null && loss === null) return former;
     process.answer = withoutMember(volume.setup.clusterId, former !== null);
-    const search = new StartSearch({ world, hosts, volume, life, former });
-    const owner = await search.run();
-    this.#keptVolume = search.hasMetOtherTimeline ? volume : null;
-    if (owner === null || former === null) return owner;
+    const sinceUs = kernel.nowUs;
+    const peers = new SimulatedStartPeers({ kernel, network, life, host, hosts: this.#hosts });
+    const outcome = await runStart(this.#settingsOf(volume, former), { ...parts, peers });
+    assert(outcome !== null);
+    this.#backup?.decided(volume, outcome, sinceUs);
+    this.#keptVolume = outcome.kind === 'refuse' && outcome.code === 'other-history' ? volume : null;
+    if (outcome.kind === 'refuse') {
+      trace.story(name, String(outcome.reason));
+      // The operator takes the advice of the refusal.
+      volume.setup.startsEmpty ||= outcome.code === 'backup-exists';
+      return null;
+    }
+    const owner = outcome.kind === 'join' ? { ...outcome.joined, name } : volume.newIdentity;
+    if (former === null) return owner;
     trace.story(owner.name, `gives up its data, which is unusable (${loss}), and joins as a new member`);
     this.#watcher.replaces(volume, owner);
     if (loss === 'damaged') await setAsideMember(fileSystem, dataPath);
@@ -155,7 +244,7 @@ export class SlipHost implements AskedHost {
     return owner;
   }
 
-  #run(volume: Volume, owner: Identity): void {
+  #run(volume: Volume, owner: Identity, { life, bootstrapGuard }: ProcessParts): void {
     const { plan, slips, kernel, trace, network, random } = this.#world;
     const { host, name } = volume.initialMember;
     const member = new SimulatedMember({
@@ -166,7 +255,8 @@ export class SlipHost implements AskedHost {
       skew: { rate: plan.clockRates[host] ?? 1, leapMs: 0, wallOffsetMs: 0 },
       origin: { initialConfiguration: volume.initialConfiguration, joinedAt: null, joinedPeers: [] },
       release: 'new',
-      backupOf: this.#backupOf,
+      backupOf: () => this.#backup?.optionsOf(host, life),
+      afterOpening: async (replica) => bootstrapGuard?.watch(replica),
       audience: new Audience(this.#watcher.starts(volume, owner, this)),
       ended: (_, { error }) => {
         this.#watcher.stopped(volume, owner, error);
@@ -175,7 +265,7 @@ export class SlipHost implements AskedHost {
       },
     });
     this.#process = { kind: 'member', member, owner };
-    member.start();
+    member.start(life);
   }
 }
 

@@ -1,4 +1,5 @@
 import { decodeCommand, EngineError, type Store, thisMember } from '@quorate/kv';
+import { standingStaleReports } from '@quorate/kv/internal';
 import { type Entry, type LoggedConfiguration, type MemberId, membersOf, type RaftCore } from '@quorate/raft';
 import { type Replica, ReplicaError } from '@quorate/replica';
 import { type Identity, StorageError } from '@quorate/storage';
@@ -51,6 +52,9 @@ export class SlipJudge implements VolumeWatcher, ClientWatcher {
   readonly #hosts: readonly SlipHost[];
   /** In the order of the last start. */
   readonly #dossiers = new Map<Volume, Dossier>();
+  /** The ids of the alarms that would be true. */
+  readonly #emptyStarts = new Set<string>();
+  readonly #raisedIds = new Set<string>();
 
   constructor(report: Report, hosts: readonly SlipHost[]) {
     this.#report = report;
@@ -65,7 +69,7 @@ export class SlipJudge implements VolumeWatcher, ClientWatcher {
       otherTimelineStops: this.stoppedWith('other-history').length,
       rollbackStops: this.stoppedWith('damaged').filter(({ harm }) => harm === 'rolled-back').length,
       replacements: [...this.#dossiers.values()].reduce((sum, { replacements }) => sum + replacements, 0),
-      staleAlarms: 0,
+      staleAlarms: this.#raisedIds.size,
     };
   }
 
@@ -135,10 +139,13 @@ export class SlipJudge implements VolumeWatcher, ClientWatcher {
         const { isInstalling, appliedIndex } = replica.store;
         if (isInstalling || appliedIndex === observedIndex) return;
         observedIndex = appliedIndex;
+        if (volume.hasMissedBackup)
+          this.#emptyStarts.add(`empty start of history ${replica.status().historyId?.toString(16)}`);
+        for (const { id } of standingStaleReports(replica.store)) this.#raisedIds.add(id);
         dossier.copies.observe(appliedIndex, this.timelines.observe(holdingOf(volume, replica)));
       },
     };
-    return [observer, new CoreInvariants(this.#report), new NoStaleAlarm(this.#report)];
+    return [observer, new CoreInvariants(this.#report), new NoStaleAlarm(this.#report, this.#emptyStarts)];
   }
 
   stopped(volume: Volume, owner: Identity, error: Error): void {

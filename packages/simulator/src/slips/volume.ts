@@ -18,6 +18,8 @@ export type Setup = {
   readonly clusterId: bigint;
   readonly tokenHash: bigint;
   readonly initialMembers: readonly MemberIdentity[];
+  /** Whether processes get `--start-empty` from now on. */
+  startsEmpty: boolean;
 };
 
 /** The disk and the engine with one data directory. The operator mounts it on one host, and takes it away again. */
@@ -31,6 +33,8 @@ export class Volume {
   harm: 'rolled-back' | 'log-lost' | null = null;
   /** Whether the operator has mounted it to replace a member. Its host then joins, and never bootstraps. */
   isReplacement = false;
+  /** Whether it has bootstrapped a cluster beside a backup with writes that it could not see. */
+  hasMissedBackup = false;
   /** Whether operations of the disk were made to fail. */
   hasFailed = false;
   readonly #random: RandomStream;

@@ -1,16 +1,8 @@
 import { resolve } from 'node:path';
 import { type Advice, advice } from '@quorate/protocol/internal';
+import type { OwnBackup } from '@quorate/replica/internal';
 import { options } from '../../configuration/options.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
-import type { OwnBackup } from './own-backup.ts';
-
-/** Such as `s3://backups has a backup of cluster c1 with revision 7 or later`. */
-export function describeBackup({ kind, source, clusterId, revision }: OwnBackup): string {
-  const cluster = `cluster ${clusterId.toString(16)}`;
-  return kind === 'url'
-    ? `${source} has a backup of ${cluster} with revision ${revision} or later`
-    : `${source} is a backup of ${cluster} at revision ${revision}`;
-}
 
 /** The step that restores a backup for this member. It names files with secrets, and has none. */
 export function restoreStep(backup: OwnBackup, configuration: ServerConfiguration): Advice {

@@ -2,13 +2,18 @@ import { resolve } from 'node:path';
 import { listIfDirectory, openBackupFile, readFileHead } from '@quorate/backup/internal/files';
 import { type FileSystem, StorageError } from '@quorate/storage';
 import { madeAt } from './backup-schedule.ts';
-import { emptyRevision, isOfInitialMembers, type OwnBackup, type Search } from './own-backup.ts';
+import {
+  emptyRevision,
+  isOfInitialMembers,
+  type OwnBackup,
+  type BackupQuery,
+} from '@quorate/replica/internal';
 
 /** Looks for the newest snapshot of the initial members' cluster in a `backup-dir`. Rejects if the folder cannot be read. */
 export async function searchFolder(
   fileSystem: FileSystem,
   directory: string,
-  search: Search,
+  search: BackupQuery,
 ): Promise<OwnBackup | null> {
   const { running, signal } = search;
   const files = ((await listIfDirectory(fileSystem, directory)) ?? [])
@@ -29,7 +34,7 @@ export async function searchFolder(
 async function examine(
   fileSystem: FileSystem,
   path: string,
-  { initialMembers, running }: Search,
+  { initialMembers, running }: BackupQuery,
 ): Promise<OwnBackup | null> {
   const file = await openBackupFile(fileSystem, path).catch((error: unknown) => {
     // Nothing can be restored from such a file, and nothing says whose it is.

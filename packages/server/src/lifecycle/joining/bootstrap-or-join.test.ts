@@ -3,6 +3,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { after, describe, test } from 'node:test';
 import { RecordingLogger } from '@quorate/api/testing';
 import { type Configuration, type MemberAddress, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
+import { BootstrapGuard } from '@quorate/replica/internal';
 import { clusterIdentity, bootstrapConfiguration } from '../../configuration/cluster-identity.ts';
 import type { InitialMember } from '../../configuration/initial-members.ts';
 import { encodeFrame } from '../../network/peer/frame.ts';
@@ -363,10 +364,17 @@ describe('a member that is told to be new', async () => {
     let search: AbortSignal | undefined;
     const reply = { configuration: bootstrapConfiguration(others), started: [] };
     const { result } = await start(await running(2n, () => (search ? reply : null)), {
-      objectToBootstrap: async ({ signal }) => {
-        search = signal;
-        return Promise.withResolvers<null>().promise;
-      },
+      bootstrapGuard: new BootstrapGuard({
+        initialMembers: async () => ({ clusterId: 1n, members: [] }),
+        folder: {
+          option: 'backup-dir',
+          source: '/hung',
+          search: async ({ signal }) => {
+            search = signal;
+            return Promise.withResolvers<null>().promise;
+          },
+        },
+      }),
     });
     await assert.rejects(result, { code: 'not-added' });
     assert.equal(search?.aborted, true);

@@ -9,7 +9,7 @@ import { SystemClock } from '../../platform/system-clock.ts';
 import { encodeFrame } from '../../network/peer/frame.ts';
 import { type ClusterDescription, encodeDescription } from '../../network/peer/inquiry.ts';
 import { portOf } from '../../network/peer/testing/peer-host.ts';
-import { pause } from './ask-member.ts';
+import { sleep } from '@quorate/replica/internal';
 import { bootstrapOrJoin } from './bootstrap-or-join.ts';
 
 const own = 'http://127.0.0.1:9';
@@ -163,6 +163,6 @@ describe('a member that joins a cluster', () => {
 
 test('a pause between attempts leaves no listener on the signal', async () => {
   const { signal } = new AbortController();
-  await pause(new SystemClock(), 0, signal);
+  await sleep(new SystemClock(), 0, signal);
   assert.equal(getEventListeners(signal, 'abort').length, 0);
 });

@@ -1,5 +1,6 @@
 import { advice, flags, sameUrl, setting } from '@quorate/protocol/internal';
 import type { MemberAddress } from '@quorate/raft';
+import { sleep } from '@quorate/replica/internal';
 import type { FileSystem, Identity } from '@quorate/storage';
 import { findLog } from '@quorate/storage/internal';
 import { clusterIdentity } from '../../configuration/cluster-identity.ts';
@@ -8,8 +9,7 @@ import { NewMemberAnswers } from '../../network/peer/new-member-answers.ts';
 import { ServerError } from '../../server-error.ts';
 import { wasRecovered } from '../recovery/force-new-cluster.ts';
 import { isForceSpent } from '../recovery/restart-alone.ts';
-import { type BootstrapOrJoinOptions, reporter } from './bootstrap-or-join.ts';
-import { ask, pause } from './ask-member.ts';
+import { type BootstrapOrJoinOptions, startOverNetwork } from './bootstrap-or-join.ts';
 
 type LoneStartOptions = Pick<
   BootstrapOrJoinOptions,
@@ -41,7 +41,7 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
   if (next === undefined) return;
   const [peerUrl = ''] = options.configuration.initialAdvertisePeerUrls;
   const isReachable = own.peerUrls.some((url) => sameUrl(url, peerUrl));
-  if (isReachable && (await willJoin(others, identity, options))) return;
+  if (isReachable && (await willJoin(identity, options))) return;
   if (isReachable) await warnOthers(identity, options);
   const move = isReachable
     ? ''
@@ -56,7 +56,7 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
 async function warnOthers({ clusterId }: Identity, options: LoneStartOptions): Promise<void> {
   using answers = new NewMemberAnswers({ ...options, clusterId, hasData: true });
   options.peerListener.serve((socket) => answers.accept(socket));
-  await pause(options.clock, warningMs, options.signal);
+  await sleep(options.clock, warningMs, options.signal);
 }
 
 /** The member's entry in its log, if it has no others there and had none in its list. */
@@ -87,33 +87,9 @@ async function loneAddress(
   return wasBootstrappedAlone && lists.every(({ length }) => length === 1) ? own : null;
 }
 
-/** With `auto`, the others join this member, if they have no cluster of their own. A silent one may have one, so it waits. */
-async function willJoin(
-  others: ServerConfiguration['initialCluster'],
-  { clusterId }: Identity,
-  options: LoneStartOptions,
-): Promise<boolean> {
+/** With `auto`, the others may join this member. */
+async function willJoin({ clusterId }: Identity, options: LoneStartOptions): Promise<boolean> {
   if (options.configuration.initialClusterState !== 'auto') return false;
-  using answers = new NewMemberAnswers({ ...options, clusterId, hasData: true });
-  options.peerListener.serve((socket) => answers.accept(socket));
-  const { clock, logger, signal } = options;
-  const report = reporter(options);
-  for (;;) {
-    const asked = await Promise.all(
-      others.map(async ({ peerUrl }) => ask(peerUrl, options, { answerTimeoutMs: 2_000 })),
-    );
-    if (signal?.aborted === true) throw new ServerError('start-cancelled', 'the start was cancelled');
-    const hasRival = asked.some((each) =>
-      'problem' in each ? each.isUnknown : each.description.settled !== null || each.description.isIncomplete,
-    );
-    if (hasRival) return false;
-    const silent = asked.find((each) => 'problem' in each);
-    if (silent === undefined) break;
-    report(
-      advice`this member has run alone, and waits until all others in ${setting('initial-cluster')} answer without data: start them, or take them out of the list (${silent.url}: ${silent.problem})`,
-    );
-    await pause(clock, 500, signal);
-  }
-  logger.info({ resolved: 'joining' }, 'the other members have no data, and will join this one');
-  return true;
+  const configuration = await options.initialMembers();
+  return (await startOverNetwork({ kind: 'lone' }, clusterId, { ...options, configuration })).kind === 'open';
 }

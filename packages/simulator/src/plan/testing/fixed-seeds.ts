@@ -1,6 +1,7 @@
 /** The seeds that CI runs at full length: a row, and some with rare combinations. draw-plan.test.ts says what they must draw. */
 export const fixedSeeds: readonly number[] = [
   ...Array.from({ length: 30 }, (_, at) => 1_000_002 + at),
+  213,
   1_000_047,
   1_000_095,
   1_000_119,

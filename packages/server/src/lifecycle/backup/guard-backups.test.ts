@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,14 +10,14 @@ import { createSealer } from '@quorate/backup/internal/node';
 import { MemoryBucket } from '@quorate/backup/testing';
 import { MemoryEngine, Store } from '@quorate/kv';
 import type { Replica } from '@quorate/replica';
-import { staleAlarms } from '@quorate/replica/internal';
+import { type BootstrapGuard, defaultStartLimits, runStart, staleAlarms } from '@quorate/replica/internal';
 import { ManualClock, silentLogger } from '@quorate/replica/testing';
 import { SnapshotEncoder } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { bootstrapConfiguration } from '../../configuration/cluster-identity.ts';
 import { parseConfiguration } from '../../configuration/parse-configuration.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
-import { BootstrapGuard } from './bootstrap-guard.ts';
+import { guardBackups } from './guard-backups.ts';
 
 const sealer = createSealer(null);
 
@@ -32,10 +33,6 @@ class Site {
   readonly clock = new ManualClock();
   readonly bucket = new MemoryBucket(this.clock);
   readonly reasons: string[] = [];
-  readonly wait = {
-    signal: new AbortController().signal,
-    report: (reason: unknown) => void this.reasons.push(String(reason)),
-  };
 
   /** Adds a chain of a cluster whose members are those of `initialMembers`. */
   async add(
@@ -55,7 +52,7 @@ class Site {
   guard(configuration: ServerConfiguration): BootstrapGuard {
     const { clock, bucket } = this;
     const host = { clock, fileSystem: new NodeFileSystem(), logger: silentLogger };
-    return new BootstrapGuard({
+    return guardBackups({
       ...host,
       configuration,
       initialMembers: async () => configuration,
@@ -64,7 +61,30 @@ class Site {
   }
 
   async objection(configuration: ServerConfiguration): Promise<string | undefined> {
-    return (await this.guard(configuration).objection(this.wait))?.message;
+    return (await this.start(this.guard(configuration)))?.message;
+  }
+
+  /** Runs the start of a member whose peers do not matter. Null if it bootstraps. */
+  async start(bootstrapGuard: BootstrapGuard) {
+    const ids = await bootstrapGuard.options.initialMembers();
+    const settings = {
+      ids,
+      listed: [],
+      state: 'new',
+      directory: { kind: 'empty' },
+      limits: defaultStartLimits,
+    };
+    const host = {
+      bootstrapGuard,
+      peers: { port: { greeters: [] } },
+      clock: this.clock,
+      logger: silentLogger,
+    };
+    const { kind, code, reason } = await runStart(
+      { ...settings, waitsForBackup: ids.waitForBackup },
+      { ...host, onWaiting: (text) => void this.reasons.push(text) },
+    );
+    return kind === 'bootstrap' ? null : { code, message: String(reason) };
   }
 
   async finish<Result>(work: Promise<Result>): Promise<Result> {
@@ -108,7 +128,7 @@ test('a backup of these initial members refuses the start, and names both ways o
     '--backup-key-file=/k',
   );
   await site.add(initialMembers);
-  const error = await site.guard(initialMembers).objection(site.wait);
+  const error = await site.start(site.guard(initialMembers));
   assert.equal(error?.code, 'backup-exists');
   assert.match(
     error.message,
@@ -191,7 +211,7 @@ test('a backup that is found late raises the alarm, unless release 0.4.0 has boo
   await site.add(initialMembers);
   site.bucket.isDown = true;
   const first = site.guard(initialMembers);
-  await site.finish(first.objection(site.wait));
+  await site.finish(site.start(first));
   await first.watch(member(initialMembers, { unpublished: true }));
   first.stop();
   site.bucket.isDown = false;
@@ -205,6 +225,37 @@ test('a backup that is found late raises the alarm, unless release 0.4.0 has boo
   assert.deepEqual(await alarmsOf(site, site.guard(initialMembers), member(initialMembers, {})), []);
 });
 
+for (const [atStart, url, firstWrite, alarms] of [
+  ['answers', 's3://backups', 'before', 0],
+  ['answers', 's3://backups', 'after', 0],
+  ['answers', 'file:///backups', 'before', 1],
+  ['answers', 'file:///backups', 'after', 0],
+  ['is down', 's3://backups', 'before', 1],
+  ['is down', 's3://backups', 'after', 0],
+  ['answers late', 's3://backups', 'before', 0],
+] as const) {
+  test(`${url} ${atStart}, and then shows writes from ${firstWrite} the bootstrap: ${alarms} alarms`, async () => {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
+    const site = new Site();
+    const initialMembers = configure('a', `--data-dir=${folder.path}`);
+    const chain = await site.add(initialMembers, { revision: 1 });
+    Object.assign(site.bucket, { url, isDown: atStart !== 'answers' });
+    const first = site.guard(initialMembers);
+    assert.equal(await site.finish(site.start(first)), null);
+    await first.watch(member(initialMembers, { unpublished: true }));
+    site.bucket.isDown = false;
+    if (atStart === 'answers late')
+      await site.until(() => !readFileSync(join(folder.path, 'backup-founding'), 'utf8').includes('awaits'));
+    first.stop();
+    const wallMs = firstWrite === 'before' ? 5 : site.clock.wallMs();
+    const name = objectName({ ...chain, kind: 'snapshot', index: 12, revision: 2, wallMs, link: 0 });
+    site.bucket.objects.set(name, new Uint8Array(0));
+    const restarted = site.guard(initialMembers);
+    assert.equal((await alarmsOf(site, restarted, member(initialMembers, {}))).length, alarms);
+    assert.match(restarted.concerns()[0].advice, /^Compare both sides first.* the same backup URL/);
+  });
+}
+
 test('a bucket that hangs lets the member start, and what it has is reported later, until that is accepted', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
   const site = new Site();
@@ -213,7 +264,7 @@ test('a bucket that hangs lets the member start, and what it has is reported lat
   const chain = await site.add(initialMembers);
   site.bucket.delayMs = 3_600_000;
   const first = site.guard(initialMembers);
-  assert.equal(await site.finish(first.objection(site.wait)), null);
+  assert.equal(await site.finish(site.start(first)), null);
   await first.watch(member(initialMembers, { unpublished: true }));
   first.stop();
 

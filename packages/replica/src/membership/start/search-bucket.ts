@@ -22,7 +22,7 @@ import {
   undisputed,
 } from '@quorate/backup/internal';
 import { SnapshotFileDecoder, type SnapshotHeader, StorageError } from '@quorate/storage';
-import { emptyRevision, isOfInitialMembers, type OwnBackup, type Search } from './own-backup.ts';
+import { emptyRevision, isOfInitialMembers, type OwnBackup, type BackupQuery } from './own-backup.ts';
 
 type Source = { readonly bucket: Bucket; readonly sealer: Sealer };
 
@@ -35,7 +35,7 @@ const clustersAtOnce = 8;
  * Looks for a backup of the initial members' cluster, or of one that was restored or recovered from it (FORMAT.md of the backup,
  * "Bootstrap records"). It never lists a whole chain, which takes seconds. Rejects with a BucketError.
  */
-export async function searchBucket(source: Source, search: Search): Promise<OwnBackup | null> {
+export async function searchBucket(source: Source, search: BackupQuery): Promise<OwnBackup | null> {
   const scan = new BucketScan(source, search);
   const { clusterId: bootstrapId } = search.initialMembers;
   const [clusters, restores, named] = await Promise.all([
@@ -73,9 +73,9 @@ function parseCluster(name: string): bigint | null {
 
 class BucketScan {
   readonly #source: Source;
-  readonly #search: Search;
+  readonly #search: BackupQuery;
 
-  constructor(source: Source, search: Search) {
+  constructor(source: Source, search: BackupQuery) {
     this.#source = source;
     this.#search = search;
   }
@@ -102,7 +102,7 @@ class BucketScan {
       const prefix = chainPrefix(chain, 'segment');
       const after = prefix + String(snapshot?.index ?? 0).padStart(16, '0');
       const segments = await this.list(prefix, parseObjectName, { after, max: segmentsMax });
-      const { revision = emptyRevision } = segments.at(-1) ?? snapshot ?? {};
+      const { revision = emptyRevision } = this.#newestOf(segments) ?? snapshot ?? {};
       if (revision <= emptyRevision) continue;
       // A running cluster records that a chain is its own before it uploads a write, which may have happened during this search.
       const stillCounts =
@@ -141,7 +141,12 @@ class BucketScan {
   }
 
   async #newestSnapshot(chain: ChainId): Promise<BackupObject | undefined> {
-    return (await this.list(chainPrefix(chain, 'snapshot'), parseObjectName)).at(-1);
+    return this.#newestOf(await this.list(chainPrefix(chain, 'snapshot'), parseObjectName));
+  }
+
+  #newestOf(objects: readonly BackupObject[]): BackupObject | undefined {
+    const { writtenBeforeMs = Infinity } = this.#search;
+    return objects.findLast(({ wallMs }) => wallMs < writtenBeforeMs);
   }
 
   /** Null if this member cannot read it. Other clusters in a shared bucket may have their own keys, rights and releases. */

@@ -1,0 +1,74 @@
+import { sameUrl, type Wording } from '@quorate/protocol/internal';
+import {
+  isVoter,
+  type LoggedConfiguration,
+  type LogIndex,
+  type MemberAddress,
+  type MemberId,
+} from '@quorate/raft';
+import type { HistoryClaim } from '../../identity/history-claim.ts';
+import type { Peer } from '../../peers/peer-transport.ts';
+
+/** What a process says about its cluster. One without data has the `clusterId` that it would bootstrap. */
+export type Description = {
+  readonly clusterId: bigint;
+  /** The member that answers. It may be reached at another URL than that in its configuration. */
+  readonly memberId?: MemberId;
+  /** Its last committed configuration, or null if it has none yet. */
+  readonly settled: LoggedConfiguration | null;
+  /** The members that are known to have run. */
+  readonly started: readonly MemberId[];
+  /** Whether it has data that it has not read, or cannot read, so that `started` may lack members. False from earlier releases. */
+  readonly isIncomplete: boolean;
+  /** The sources of a restored cluster. New members keep them, so that clients follow the restore there too. */
+  readonly restoredFrom?: readonly bigint[] | undefined;
+  /** The revision of the restored state before and after the bump, if this member knows them. */
+  readonly restoredRevisions?:
+    | { readonly sourceRevision: number; readonly startRevision: number }
+    | undefined;
+  /** Absent from earlier releases, and from a process without data. */
+  readonly history?: HistoryClaim | undefined;
+  /** A hash of the token with which the cluster was bootstrapped, if this member knows it. */
+  readonly tokenHash?: bigint | undefined;
+};
+
+/** `isUnknown`: a member runs there, and knows no member for the caller's certificate. */
+export type NoAnswer = { readonly url: string; readonly problem: Wording; readonly isUnknown: boolean };
+export type Asked = NoAnswer | { readonly url: string; readonly description: Description };
+
+export type Running = Description & { readonly url: string; readonly settled: LoggedConfiguration };
+
+/** The answers of running members, the latest configuration first. */
+export function runningOf(asked: readonly Asked[]): readonly Running[] {
+  return asked
+    .flatMap((each) => ('description' in each ? [{ ...each.description, url: each.url }] : []))
+    .filter((each): each is Running => each.settled !== null)
+    .toSorted((left, right) => right.settled.index - left.settled.index);
+}
+
+export function hasUrl(urls: readonly string[], url: string): boolean {
+  return urls.some((each) => sameUrl(each, url));
+}
+
+/** The entry of this member in the configuration of another one. */
+export type OwnEntry = {
+  readonly address: MemberAddress;
+  readonly peers: readonly Peer[];
+  readonly index: LogIndex;
+  readonly isVoter: boolean;
+  readonly hasStarted: boolean;
+};
+
+export function findOwn({ settled, started }: Description, peerUrl: string): OwnEntry | null {
+  const address = settled?.configuration.addresses.find(({ peerUrls }) => hasUrl(peerUrls, peerUrl));
+  if (settled === null || address === undefined) return null;
+  return {
+    address,
+    peers: settled.configuration.addresses
+      .filter(({ id }) => id !== address.id)
+      .map(({ id, peerUrls }) => ({ id, urls: peerUrls })),
+    index: settled.index,
+    isVoter: isVoter(settled.configuration, address.id),
+    hasStarted: started.includes(address.id),
+  };
+}

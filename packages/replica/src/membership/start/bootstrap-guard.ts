@@ -1,0 +1,278 @@
+import { bootstrapRecordName } from '@quorate/backup/internal';
+import type { Store } from '@quorate/kv';
+import { hasStaleReport, standingStaleReports } from '@quorate/kv/internal';
+import type { diagnostics } from '@quorate/protocol';
+import { advice, flags, logged, setting, type Wording } from '@quorate/protocol/internal';
+import { messageOf } from '@quorate/protocol/internal/realms';
+import type { Configuration } from '@quorate/raft';
+import type { FileSystem, Identity } from '@quorate/storage';
+import { staleAlarms } from '../../integrity/stale-alarm.ts';
+import type { BackupOptions } from '../../options/backup-options.ts';
+import type { Clock, Logger, Timer } from '../../ports.ts';
+import { sourcesOf } from '../../sources-of.ts';
+import {
+  type BootstrapNote,
+  readBootstrapNote,
+  removeBootstrapNote,
+  writeBootstrapNote,
+} from './bootstrap-note.ts';
+import { decideLateBackup } from './decide-start.ts';
+import {
+  type BackupQuery,
+  type BackupSource,
+  type BootstrapIds,
+  describeBackup,
+  type OwnBackup,
+} from './own-backup.ts';
+import { searchBucket } from './search-bucket.ts';
+import type { SearchFacts } from './start-facts.ts';
+
+export type BootstrapGuardOptions = {
+  readonly backup: Pick<BackupOptions, 'bucket' | 'sealer'> | undefined;
+  readonly folder: BackupSource | undefined;
+  readonly startsEmpty: boolean;
+  /** The cluster id that a fixed list with this member gives. Null without such a list. */
+  readonly bootstrapId: bigint | null;
+  /** They may need DNS. */
+  initialMembers(): Promise<BootstrapIds>;
+  /** How the operator restores this backup for this member. */
+  restoreStep(backup: OwnBackup): Promise<Wording>;
+  readonly dataDir: string;
+  readonly fileSystem: FileSystem;
+  readonly clock: Clock;
+  readonly logger: Logger;
+};
+
+type Member = {
+  readonly directory: { readonly identity: Identity };
+  readonly store: Store;
+  status(): {
+    readonly clusterId: bigint;
+    readonly historyId?: bigint | undefined;
+    readonly configuration: Configuration;
+  };
+};
+
+/** Later searches pause for a tenth of the member's uptime, within these limits. `troubled`: the last has failed, or found a backup. */
+const pauseMs = { min: 2_000, troubled: 30_000, max: 3_600_000 };
+const compare =
+  'Compare both sides first, with "quorate backup list" and "quorate status": if that backup is of another cluster with the same backup URL or folder, such as staging, nothing is lost here, and each needs its own';
+
+/**
+ * The backups of a member, as its start sees them. A backup can be out of reach at the bootstrap, so an initial member goes on
+ * searching while it runs. `decideLateBackup` says what follows from one that it finds.
+ */
+export class BootstrapGuard {
+  readonly options: BootstrapGuardOptions;
+  readonly #sources: readonly BackupSource[];
+  readonly #stopped = new AbortController();
+  #timer: Timer | null = null;
+  #startedMs = 0;
+  #areInitialMembersRecorded = false;
+  #note: BootstrapNote | null = null;
+  #found: OwnBackup | null = null;
+  #member: Member | null = null;
+  #hasRaisedAlarm = false;
+
+  constructor(options: BootstrapGuardOptions) {
+    const { backup, folder } = options;
+    const bucket: BackupSource | undefined = backup && {
+      option: 'backup-url',
+      source: backup.bucket.url,
+      search: async (query) => searchBucket(backup, query),
+    };
+    this.options = options;
+    this.#sources = [bucket, folder].filter((source) => source !== undefined);
+  }
+
+  sourcesAtStart(): readonly BackupSource[] {
+    const { startsEmpty, logger } = this.options;
+    if (!startsEmpty) return this.#sources;
+    const message = advice`does not look for a backup of this cluster, because of ${setting('start-empty')}`;
+    logger.info(...logged({}, message));
+    return [];
+  }
+
+  /** Takes the searches that have let the member bootstrap. Without any, other initial members have decided, and watch the bucket. */
+  bootstraps(passed: readonly SearchFacts[]): void {
+    for (const { source, failure, silentMs } of passed.filter(({ answer }) => answer === null)) {
+      const reason = failure?.reason ?? `no answer in ${Math.floor(silentMs / 1000)} s`;
+      const message = advice`could not see whether ${source} has a backup of this cluster, and looks again after the start (${setting('wait-for-backup')} would wait instead): ${reason}`;
+      this.options.logger.warn(...logged({}, message));
+    }
+    if (passed.length > 0) this.#note = this.#newNote(passed);
+  }
+
+  /** Call it when the member is open. It touches only the data directory, and searches in the background until `stop`. */
+  async watch(member: Member): Promise<void> {
+    const { dataDir, clock, logger } = this.options;
+    this.#member = member;
+    try {
+      this.#note = await this.#noteFor(member);
+    } catch (error) {
+      logger.warn(
+        { err: error, standing: 'founding-note' },
+        `will not notice if this cluster began empty beside its backup, because of a file in ${dataDir}: ${messageOf(error)}`,
+      );
+    }
+    this.#startedMs = clock.monotonicMs();
+    this.#timer = clock.setTimer(0, () => void this.#round(member));
+  }
+
+  concerns(): readonly diagnostics.Concern[] {
+    const found = this.#found;
+    if (found === null || this.#member === null || isAccepted(this.#member)) return [];
+    return [
+      { check: 'backup', isFailure: true, text: beganEmpty(found), advice: String(this.#remedy(found)) },
+    ];
+  }
+
+  /** Does not wait for a search, because a folder may hang. A search that is aborted has no effect. */
+  stop(): void {
+    this.#timer?.cancel();
+    this.#stopped.abort();
+  }
+
+  #newNote(passed: readonly SearchFacts[]): BootstrapNote {
+    const bucket = passed.find(({ option }) => option === 'backup-url');
+    return {
+      // What was written since the searches began is not from a cluster that this one has replaced.
+      bootstrappedMs: Math.floor(this.options.clock.wallMs() - (passed[0]?.elapsedMs ?? 0)),
+      watchesBucket: bucket !== undefined,
+      // Otherwise the others have decided, and may have been told to start empty.
+      raisesAlarm: passed.length === this.#sources.length,
+      awaitsBucket: bucket?.answer === null,
+    };
+  }
+
+  async #noteFor({ directory: { identity } }: Member): Promise<BootstrapNote | null> {
+    const { options } = this;
+    if (options.startsEmpty || identity.joinedAt !== undefined || sourcesOf(identity) !== null) {
+      await removeBootstrapNote(options);
+      return null;
+    }
+    if (this.#note === null) {
+      const stored = await readBootstrapNote(options);
+      if (stored !== null || identity.unpublished !== true || options.folder === undefined) return stored;
+    }
+    const note = this.#note ?? this.#newNote([]);
+    await writeBootstrapNote(options, note);
+    return note;
+  }
+
+  /** Never rejects. */
+  async #round(member: Member): Promise<void> {
+    const { clock, logger } = this.options;
+    let hasFailed = false;
+    try {
+      await this.#recordInitialMembers(member);
+      await this.#searchAgain(member);
+    } catch (error) {
+      hasFailed = true;
+      // The backup itself reports a bucket or a folder that fails.
+      logger.debug(
+        { err: error },
+        `could not compare this cluster with its backups, and retries: ${messageOf(error)}`,
+      );
+    }
+    if (this.#stopped.signal.aborted || (!hasFailed && this.#note === null)) return;
+    const maxMs = hasFailed || this.#found !== null ? pauseMs.troubled : pauseMs.max;
+    const delayMs = Math.min(maxMs, Math.max(pauseMs.min, (clock.monotonicMs() - this.#startedMs) / 10));
+    this.#timer = clock.setTimer(delayMs, () => void this.#round(member));
+  }
+
+  /** Lets this member find the backup if it loses its data, although its list and token give another cluster id. */
+  async #recordInitialMembers(member: Member): Promise<void> {
+    const { bootstrapId, backup } = this.options;
+    const { clusterId } = member.status();
+    if (
+      backup === undefined ||
+      this.#areInitialMembersRecorded ||
+      bootstrapId === null ||
+      bootstrapId === clusterId
+    )
+      return;
+    const name = bootstrapRecordName({ bootstrapId, clusterId });
+    await backup.bucket.create(name, backup.sealer.seal(name, new Uint8Array(0)), this.#stopped.signal);
+    this.#areInitialMembersRecorded = true;
+  }
+
+  async #searchAgain(member: Member): Promise<void> {
+    const note = this.#note;
+    if (note === null) return;
+    if (isAccepted(member)) {
+      await removeBootstrapNote(this.options);
+      this.#note = null;
+      this.#found = null;
+      return;
+    }
+    const { bootstrappedMs } = note;
+    const { clusterId, historyId, configuration } = member.status();
+    const query: BackupQuery = {
+      initialMembers: { clusterId, members: configuration.addresses },
+      running: { bootstrappedMs, historyId },
+      signal: this.#stopped.signal,
+    };
+    let found: OwnBackup | null = null;
+    for (const { option, search } of this.#sources) {
+      if (option === 'backup-url' && !note.watchesBucket) continue;
+      const latest = await search(query);
+      const earlier = latest && (await search({ ...query, writtenBeforeMs: bootstrappedMs }));
+      query.signal.throwIfAborted();
+      if (option === 'backup-url' && note.awaitsBucket && earlier === null) {
+        await writeBootstrapNote(this.options, { ...note, awaitsBucket: false });
+        this.#note = { ...note, awaitsBucket: false };
+      }
+      const backup = earlier ?? latest;
+      if (backup === null) continue;
+      // Only a cluster that was raised before its first write has this mark.
+      const marksOwnBackups = member.store.times.hasDefaultRetention;
+      const decision = decideLateBackup({
+        note,
+        backup,
+        marksOwnBackups,
+        isWrittenBeforeBootstrap: earlier !== null,
+      });
+      if (decision === 'raise-alarm' && historyId !== undefined)
+        return this.#raiseAlarm(member, historyId, backup);
+      if (this.#found === null)
+        this.options.logger.error(...logged({}, advice`${beganEmpty(backup)}. ${this.#remedy(backup)}`));
+      this.#found = found ??= backup;
+    }
+    this.#found = found;
+  }
+
+  #raiseAlarm(member: Member, historyId: bigint, found: OwnBackup): void {
+    const own = `history ${historyId.toString(16)} at revision ${member.store.revision}`;
+    const description = `it began empty beside the backup of an earlier history, whose data it lacks: ${describeBackup(found)}; the cluster has ${own}. ${compare}. To keep the earlier data, stop all members, and bring back their data directories or restore that backup: see docs/operating/restore.md. To keep this cluster's data, run "quorate alarm disarm"`;
+    staleAlarms.get(member)?.report({ id: reportIdOf(historyId), memberId: 0n, description });
+    this.#hasRaisedAlarm = true;
+    this.#found = found;
+  }
+
+  #remedy({ source }: OwnBackup): Wording {
+    const keep = this.#hasRaisedAlarm
+      ? 'run "quorate alarm disarm"'
+      : advice`restart this member once with ${flags({ 'start-empty': true })}, or move that backup away`;
+    return advice`${compare}. To get that data back, restore it from ${source}: see docs/operating/restore.md. To keep this cluster, ${keep}.`;
+  }
+}
+
+/** All members and all backups share one report, so the operator decides once. */
+function reportIdOf(historyId: bigint): string {
+  return `empty start of history ${historyId.toString(16)}`;
+}
+
+/** Whether the operator has cleared the alarm, and so keeps this cluster's data. */
+function isAccepted(member: Member): boolean {
+  const { historyId } = member.status();
+  if (historyId === undefined) return false;
+  const id = reportIdOf(historyId);
+  return (
+    hasStaleReport(member.store, id) && !standingStaleReports(member.store).some((each) => each.id === id)
+  );
+}
+
+function beganEmpty(found: OwnBackup): string {
+  return `this cluster began empty beside the backup of an earlier history, or of another cluster with its id: ${describeBackup(found)}`;
+}

@@ -1,0 +1,62 @@
+import type { FileSystem } from '@quorate/storage';
+
+/** What an initial member must remember to recognize the backup of an earlier timeline. */
+export type BootstrapNote = {
+  readonly bootstrappedMs: number;
+  /** Whether it watches the bucket besides its `backup-dir`. */
+  readonly watchesBucket: boolean;
+  /** Whether such a backup can stop the service. False from release 0.4.0, so that an upgrade stops no cluster. */
+  readonly raisesAlarm: boolean;
+  /** Whether the search of the bucket was given up, and none has cleared it since. False from release 0.5.0. */
+  readonly awaitsBucket: boolean;
+};
+
+/** In the data directory. Release 0.4.0 reads only its first line, and earlier ones ignore it. */
+const fileName = 'backup-founding';
+const alarmLine = 'raises-alarm\n';
+const awaitsLine = 'awaits-bucket\n';
+const noteMaxBytes = 1024;
+
+type Directory = { readonly fileSystem: FileSystem; readonly dataDir: string };
+
+export async function writeBootstrapNote(
+  { fileSystem, dataDir }: Directory,
+  note: BootstrapNote,
+): Promise<void> {
+  const path = `${dataDir}/${fileName}`;
+  const { bootstrappedMs, watchesBucket, raisesAlarm, awaitsBucket } = note;
+  const text = `${JSON.stringify({ foundedMs: bootstrappedMs, watchesBucket })}\n${raisesAlarm ? alarmLine : ''}${awaitsBucket ? awaitsLine : ''}`;
+  if ((await fileSystem.list(dataDir)).includes(`${fileName}.tmp`)) await fileSystem.remove(`${path}.tmp`);
+  const file = await fileSystem.open(`${path}.tmp`, 'create');
+  try {
+    await file.write(new TextEncoder().encode(text), 0);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await fileSystem.rename(`${path}.tmp`, path);
+  await fileSystem.syncDirectory(dataDir);
+}
+
+export async function removeBootstrapNote({ fileSystem, dataDir }: Directory): Promise<void> {
+  if ((await fileSystem.list(dataDir)).includes(fileName)) await fileSystem.remove(`${dataDir}/${fileName}`);
+}
+
+/** Null if there is none. Rejects if it cannot be read. */
+export async function readBootstrapNote({ fileSystem, dataDir }: Directory): Promise<BootstrapNote | null> {
+  if (!(await fileSystem.list(dataDir)).includes(fileName)) return null;
+  const path = `${dataDir}/${fileName}`;
+  const file = await fileSystem.open(path, 'read');
+  const bytes = new Uint8Array(noteMaxBytes);
+  const length = await file.read(bytes, 0).finally(async () => file.close());
+  const text = new TextDecoder().decode(bytes.subarray(0, length));
+  const [, bootstrappedMs, watchesBucket] =
+    /^\{"foundedMs":(\d+),"watchesBucket":(true|false)\}$/m.exec(text) ?? [];
+  if (bootstrappedMs === undefined) throw new RangeError(`${path} is damaged: delete it`);
+  return {
+    bootstrappedMs: Number(bootstrappedMs),
+    watchesBucket: watchesBucket === 'true',
+    raisesAlarm: text.includes(alarmLine),
+    awaitsBucket: text.includes(awaitsLine),
+  };
+}

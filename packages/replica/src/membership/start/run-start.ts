@@ -1,0 +1,149 @@
+import { advice, adviceOf, logged, type Wording } from '@quorate/protocol/internal';
+import { isError } from '@quorate/protocol/internal/realms';
+import { formatMemberId, type MemberId } from '@quorate/raft';
+import { sleep } from '../../pause.ts';
+import type { Clock, Logger } from '../../ports.ts';
+import type { Admission } from '../admission.ts';
+import { type Asked, hasUrl, runningOf } from './answers.ts';
+import { BackupSearches } from './backup-searches.ts';
+import type { BootstrapGuard } from './bootstrap-guard.ts';
+import { believedState, decideStart } from './decide-start.ts';
+import type { StartDecision, StartFacts, StartMemory, StartOutcome, StartSettings } from './start-facts.ts';
+
+/** The other members, as a process that has no member yet reaches them. */
+export interface StartPeers {
+  readonly port: {
+    /** The id with which this process answers. */
+    readonly id: MemberId;
+    /** The peer URLs of running members that have greeted it, and the log index of their latest configuration. */
+    readonly greeters: ReadonlySet<string>;
+    readonly heardOf: number;
+  };
+  /** Resolves within a time limit, and never rejects. */
+  ask(url: string): Promise<Asked>;
+  /** Has the cluster add this process, by the member at `url` if any runs. Resolves with the new id if that is known, or rejects. */
+  apply(url: string | undefined, admission: Admission): Promise<MemberId | null>;
+}
+
+export type StartHost = {
+  readonly peers: StartPeers;
+  /** Default: the member has no backups. */
+  readonly bootstrapGuard?: BootstrapGuard | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly signal?: AbortSignal | undefined;
+  readonly onWaiting?: ((reason: string) => void) | undefined;
+};
+
+/** A member that waits says so again when the reason changes, and after this time, in milliseconds. */
+const reportEveryMs = 60_000;
+
+/** Gathers facts and follows `decideStart`, until that has an outcome. Resolves with null if the signal is aborted. */
+export async function runStart(settings: StartSettings, host: StartHost): Promise<StartOutcome | null> {
+  const { bootstrapGuard, clock, logger, signal } = host;
+  const { retryMs, gatherMs } = settings.limits;
+  const startedMs = clock.monotonicMs();
+  const elapsedMs = (): number => clock.monotonicMs() - startedMs;
+  const report = reporter(host);
+  using searches = new BackupSearches(clock, retryMs);
+  let memory: StartMemory = { admittedAs: null, isAdded: false, refusedInRound: null };
+  let hasReported = false;
+  for (let round = 1; ; round += 1) {
+    const known = { ...settings, ...memory, round, listenedMs: elapsedMs() };
+    const answers = await askAround(known, host.peers);
+    const decide = (): StartDecision =>
+      decideStart({ ...known, ...answers, searches: searches.facts, elapsedMs: elapsedMs() });
+    if (decide().kind === 'search-backups') await searches.begin(bootstrapGuard);
+    if (signal?.aborted === true) return null;
+    const decision = decide();
+    // Initial members that are started together must not lose time.
+    const isGathering = believedState(known) === 'new' && elapsedMs() < gatherMs;
+    switch (decision.kind) {
+      case 'open':
+        logger.info({ resolved: 'joining' }, 'the other members have no data, and will join this one');
+        return decision;
+      case 'bootstrap':
+        bootstrapGuard?.bootstraps(decision.passed);
+        if (hasReported || !isGathering) logger.info({ resolved: 'joining' }, 'bootstrapping the cluster');
+        return decision;
+      case 'join':
+        logger.info({ resolved: 'joining' }, 'joining the cluster');
+        return decision;
+      case 'refuse':
+        return decision;
+      case 'apply':
+        try {
+          memory = { ...memory, admittedAs: await apply(decision, known, host) };
+        } catch (error) {
+          if (!isError(error)) throw error;
+          report(advice`the cluster cannot add this member yet, will keep trying: ${adviceOf(error)}`);
+        }
+        break;
+      case 'wait':
+        memory = { ...memory, ...decision.remember };
+        if (decision.reason !== null) report(decision.reason);
+        hasReported ||= decision.reason !== null;
+        break;
+      case 'search-backups':
+        break;
+    }
+    await sleep(clock, isGathering && !memory.isAdded ? retryMs / 10 : retryMs, signal);
+  }
+}
+
+/** Asks the known members, and then those that they name: the list may be years old. */
+async function askAround(
+  known: StartSettings & StartMemory,
+  peers: StartPeers,
+): Promise<Pick<StartFacts, 'others' | 'asked' | 'atOwnUrl' | 'heardOf'>> {
+  const { peerUrl, listed, directory } = known;
+  const { id: self, greeters, heardOf } = peers.port;
+  const askAll = async (urls: readonly string[]): Promise<Asked[]> =>
+    Promise.all(urls.map(async (url) => peers.ask(url)));
+  if (directory.kind === 'lone')
+    return { others: listed, asked: await askAll(listed), atOwnUrl: null, heardOf };
+  const others = [...new Set([...listed, ...greeters])].filter((url) => url !== peerUrl);
+  const [own, asked] = await Promise.all([
+    believedState(known) === 'auto' ? peers.ask(peerUrl) : null,
+    askAll(others),
+  ]);
+  const running = runningOf(asked);
+  const further = (running[0]?.settled.configuration.addresses ?? [])
+    .filter(({ id }) => !running.some(({ memberId }) => memberId === id))
+    .filter(({ peerUrls }) => !peerUrls.some((url) => hasUrl([peerUrl, ...others], url)))
+    .flatMap(({ peerUrls }) => peerUrls.slice(0, 1));
+  const isSelf = own !== null && 'description' in own && own.description.memberId === self;
+  return { others, asked: [...asked, ...(await askAll(further))], atOwnUrl: isSelf ? null : own, heardOf };
+}
+
+async function apply(
+  { admission, urls }: StartDecision & { kind: 'apply' },
+  { round, limits }: Pick<StartFacts, 'round' | 'limits'>,
+  { peers, clock, logger, onWaiting }: StartHost,
+): Promise<MemberId | null> {
+  const slow = clock.setTimer(limits.answerTimeoutMs, () =>
+    onWaiting?.('waiting for the cluster to add this member, which needs a running majority of the voters'),
+  );
+  // The members take turns, because one may be cut off from the leader.
+  const id = await peers.apply(urls[(round - 1) % urls.length], admission).finally(() => slow.cancel());
+  const instead = admission.replaces === null ? '' : ` in place of ${formatMemberId(admission.replaces)}`;
+  logger.info({}, `the cluster has added this member${instead}`);
+  return id;
+}
+
+/** Returns a function that says why the start waits, without flooding the log. */
+function reporter({ clock, logger, onWaiting, signal }: StartHost): (reason: Wording) => void {
+  /** The reasons of different members alternate. */
+  const reported = new Set<string>();
+  let sinceMs = clock.monotonicMs();
+  return (reason) => {
+    if (signal?.aborted === true) return;
+    if (clock.monotonicMs() - sinceMs >= reportEveryMs) {
+      reported.clear();
+      sinceMs = clock.monotonicMs();
+    }
+    if (!reported.has(String(reason))) logger.warn(...logged({ standing: 'joining' }, reason));
+    reported.add(String(reason));
+    onWaiting?.(String(reason));
+  };
+}
