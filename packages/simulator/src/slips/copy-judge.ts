@@ -38,6 +38,8 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
   readonly #met = new Map<Volume, Map<Leadership, LogPosition>>();
   /** By member id and term. If an old copy repeats both, the earlier process has ended. */
   readonly #leaderships = new Map<string, Leadership>();
+  /** For each write, the index and the term at which volumes have first applied it. */
+  readonly #firstEntries = new Map<string, Set<string>>();
   readonly #stops = { 'other-history': new Set<Volume>(), damaged: new Set<Volume>() };
   /** For each volume, the writes that were acknowledged when its member last started. */
   readonly #earlierWrites = new Map<Volume, ReadonlySet<string>>();
@@ -194,8 +196,11 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     if (core.role === 'leader')
       for (const entry of entries) for (const key of writesIn([entry]).keys()) this.timelines.propose(key);
     record.stepped(core);
-    for (const [key, { index }] of writesIn(output.entriesToApply))
-      if (!record.writes.has(key)) record.writes.set(key, index);
+    for (const [key, { index, term }] of writesIn(output.entriesToApply)) {
+      if (record.writes.has(key)) continue;
+      record.writes.set(key, index);
+      this.#firstEntries.set(key, (this.#firstEntries.get(key) ?? new Set<string>()).add(`${index} ${term}`));
+    }
     if (output.events.some(({ type }) => type === 'configuration-changed')) noteMembers(record, core);
     if (this.#changedAtUs === null && record.committed.index > this.realEnd.index)
       this.realEnd = record.committed;
@@ -215,7 +220,9 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     for (const { id, description } of standingStaleReports(store)) {
       if (this.#reportIds.has(id)) continue;
       this.#reportIds.add(id);
-      if (this.#changedAtUs === null || this.timelines.applied.isSubsetOf(keys))
+      // If two branches have each committed their own entry of a retried write, each lacks that of the other.
+      const lacksEntry = this.#firstEntries.values().some(({ size }) => size > 1);
+      if (this.#changedAtUs === null || (this.timelines.applied.isSubsetOf(keys) && !lacksEntry))
         this.#fail('false-alarm', `${volume.name} lacks no write, and has the alarm STALE: ${description}`);
     }
   }
