@@ -1,18 +1,31 @@
 import { constants, readFileSync } from 'node:fs';
 
-/**
- * Whether this process was visibly started with `nohup`. Node.js has reset the ignored signal, which would be the proof. Nothing else
- * tells `nohup quorate serve | tee log`, whose reader ends at a hangup, from a member whose runner has ended.
- */
+/** Whether this process or its runner was visibly started with `nohup`. Node.js has reset the ignored signal, which would be the proof. */
 export function hasNohupTraces(): boolean {
-  // See proc_pid_stat(5).
-  const session = readProc('self/stat').split(') ').at(-1)?.split(' ')[3];
+  const self = statOf('self');
   // Bash and zsh name the program that they start. If the whole session has inherited that name, it says nothing about this job.
   const program = process.env['_'] ?? '';
-  if (/(^|\/)nohup$/.test(program) && !readProc(`${session}/environ`).includes(`_=${program}`)) return true;
+  if (/(^|\/)nohup$/.test(program) && !readProc(`${self.session}/environ`).includes(`_=${program}`))
+    return true;
   // GNU nohup replaces a terminal at standard input with a file that cannot be read.
   const flags = /^flags:\s*(\d+)/m.exec(readProc('self/fdinfo/0'))?.[1] ?? '0';
-  return (Number.parseInt(flags, 8) & constants.O_WRONLY) !== 0;
+  if ((Number.parseInt(flags, 8) & constants.O_WRONLY) !== 0) return true;
+  for (
+    let each = statOf(self.parent);
+    each.group !== '' && each.group === self.group;
+    each = statOf(each.parent)
+  ) {
+    if (each.ignoresHangup) return true;
+  }
+  return false;
+}
+
+/** See proc_pid_stat(5). The ids are empty if the system does not show the process. */
+function statOf(id: string): { parent: string; group: string; session: string; ignoresHangup: boolean } {
+  const text = id === '' ? '' : readProc(`${id}/stat`);
+  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
+  const [, parent = '', group = '', session = ''] = fields;
+  return { parent, group, session, ignoresHangup: (Number(fields[30]) & 1) !== 0 };
 }
 
 function readProc(path: string): string {
