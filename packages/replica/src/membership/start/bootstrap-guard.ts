@@ -1,12 +1,11 @@
 import { bootstrapRecordName } from '@quorate/backup/internal';
 import type { Store } from '@quorate/kv';
 import { hasStaleReport, standingStaleReports } from '@quorate/kv/internal';
-import type { diagnostics } from '@quorate/protocol';
+import type { diagnostics, StaleReport } from '@quorate/protocol';
 import { advice, flags, logged, setting, type Wording } from '@quorate/protocol/internal';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Configuration } from '@quorate/raft';
 import type { FileSystem, Identity } from '@quorate/storage';
-import { staleAlarms } from '../../integrity/stale-alarm.ts';
 import type { BackupOptions } from '../../options/backup-options.ts';
 import type { Clock, Logger, Timer } from '../../ports.ts';
 import { sourcesOf } from '../../sources-of.ts';
@@ -43,6 +42,8 @@ export type BootstrapGuardOptions = {
   readonly logger: Logger;
 };
 
+type Alarm = { report(report: StaleReport): void };
+
 type Member = {
   readonly directory: { readonly identity: Identity };
   readonly store: Store;
@@ -72,6 +73,7 @@ export class BootstrapGuard {
   #note: BootstrapNote | null = null;
   #found: OwnBackup | null = null;
   #member: Member | null = null;
+  #alarm: Alarm | undefined;
   #hasRaisedAlarm = false;
 
   constructor(options: BootstrapGuardOptions) {
@@ -104,9 +106,10 @@ export class BootstrapGuard {
   }
 
   /** Call it when the member is open. It touches only the data directory, and searches in the background until `stop`. */
-  async watch(member: Member): Promise<void> {
+  async watch(member: Member, alarm: Alarm | undefined): Promise<void> {
     const { dataDir, clock, logger } = this.options;
     this.#member = member;
+    this.#alarm = alarm;
     try {
       this.#note = await this.#noteFor(member);
     } catch (error) {
@@ -245,7 +248,7 @@ export class BootstrapGuard {
   #raiseAlarm(member: Member, historyId: bigint, found: OwnBackup): void {
     const own = `history ${historyId.toString(16)} at revision ${member.store.revision}`;
     const description = `it began empty beside the backup of an earlier history, whose data it lacks: ${describeBackup(found)}; the cluster has ${own}. ${compare}. To keep the earlier data, stop all members, and bring back their data directories or restore that backup: see docs/operating/restore.md. To keep this cluster's data, run "quorate alarm disarm"`;
-    staleAlarms.get(member)?.report({ id: reportIdOf(historyId), memberId: 0n, description });
+    this.#alarm?.report({ id: reportIdOf(historyId), memberId: 0n, description });
     this.#hasRaisedAlarm = true;
     this.#found = found;
   }

@@ -113,7 +113,7 @@ async function alarmsOf(site: Site, guard: BootstrapGuard, replica: Replica): Pr
   const raised: string[] = [];
   staleAlarms.set(replica, { isAvailable: true, report: ({ description }) => void raised.push(description) });
   Object.defineProperty(replica.store, 'times', { value: { hasDefaultRetention: true } });
-  await guard.watch(replica);
+  await guard.watch(replica, staleAlarms.get(replica));
   await site.until(() => guard.concerns().length > 0);
   guard.stop();
   return raised;
