@@ -212,10 +212,12 @@ export class Store {
   /**
    * Like `apply`, but returns early when it has deleted `deletionSliceKeys` keys, even within an entry. Call it again after
    * other work, until `appliedIndex` is that of the last entry. Nothing shows a part of a revision meanwhile, except the
-   * keys of leases. Snapshots, `sync` and a restart have the state at `appliedIndex`.
+   * keys of leases. Snapshots, `sync` and a restart have the state at `appliedIndex`. A call applies nothing if the engine must
+   * free space first.
    */
   applySlice(entries: readonly StoreEntry[], receiver: AnswerReceiver = everyone): readonly ApplyResult[] {
     return this.#guard.change(() => {
+      if (this.#engine.isShrinkOverdue === true && this.#engine.shrink()) return [];
       const { appliedIndex, nextPosition, isWithinEntry: wasWithinEntry } = this;
       const results = this.#runner.run(entries, receiver);
       this.#uncommittedEntries += this.appliedIndex - appliedIndex;

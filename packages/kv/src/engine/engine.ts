@@ -85,6 +85,9 @@ export interface Engine {
    */
   shrink(): boolean;
 
+  /** @internal Whether `shrink` must be called before more is written, so that the size of the files stays bounded. */
+  readonly isShrinkOverdue?: boolean;
+
   /**
    * Rewrites the files without free space while the engine stays in use, and awaits `pause` between slices. It ends only
    * when no view is open. After a crash or a rejection with an EngineError, no data is lost. Absent if there are no files.

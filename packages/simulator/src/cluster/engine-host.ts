@@ -289,6 +289,10 @@ class HostedEngine implements Engine {
     return this.#inner.size();
   }
 
+  get isShrinkOverdue(): boolean {
+    return this.#inner.isShrinkOverdue === true;
+  }
+
   shrink(): boolean {
     return this.#life.alive && this.#inner.shrink();
   }

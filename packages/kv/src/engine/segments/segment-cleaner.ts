@@ -8,6 +8,8 @@ import type { SegmentLog } from './segment-log.ts';
 /** To look at a dead row takes about as long as to move so many bytes. */
 const rowCostBytes = 12;
 const commitCostBytes = 1024;
+/** To move an item takes some microseconds, however small it is. */
+const stepMaxItems = 1024;
 
 /** Frees the oldest segment in steps, by appending its live items again. */
 export class SegmentCleaner {
@@ -21,41 +23,48 @@ export class SegmentCleaner {
     this.#index = index;
   }
 
-  /** Moves about so many bytes, and at least one item. Throws an EngineError, after which it can be called again. */
-  step(budgetBytes: number): void {
+  /**
+   * Moves about so many bytes, or fewer if the items are small. Returns how much of the budget it has spent. Throws an
+   * EngineError, after which it can be called again.
+   */
+  step(budgetBytes: number): number {
     const log = this.#log;
     const [oldest] = log.segments.values();
-    if (oldest === undefined) return;
+    if (oldest === undefined) return 0;
     if (log.segments.size === 1) log.beginSegment();
-    if (this.#index.hasItemsIn(oldest.id)) this.#move(oldest, budgetBytes);
-    if (this.#index.hasItemsIn(oldest.id)) return;
+    const spentBytes = this.#index.hasItemsIn(oldest.id) ? this.#move(oldest, budgetBytes) : 0;
+    if (this.#index.hasItemsIn(oldest.id)) return spentBytes;
     log.retire(oldest);
     this.#offset = 0;
+    return spentBytes;
   }
 
-  #move(segment: Segment, budgetBytes: number): void {
+  #move(segment: Segment, budgetBytes: number): number {
     const records: Located<number>[] = [];
     const metadata: Located<string>[] = [];
-    let [start, left, moved, isCut] = [this.#offset, budgetBytes, 0, false];
+    let [start, scanned, deadRows, moved, isCut] = [this.#offset, 0, 0, 0, false];
     assert(start < segment.length, 'the live items of a segment are in its commits');
     const take = (key: ItemKey, offset: number, length: number): void => {
       const location = length === 0 || isCut ? null : this.#index.locationOf(key);
       if (location?.segmentId !== segment.id || location.offset !== start + offset) {
-        left -= rowCostBytes;
+        deadRows += 1;
         return;
       }
       // Commits may grow each time that they are moved, unless a step can end within one.
-      isCut = moved >= budgetBytes;
+      isCut = moved >= budgetBytes || records.length + metadata.length >= stepMaxItems;
       if (isCut) return;
       if (typeof key === 'number') records.push([key, location]);
       else metadata.push([key, location]);
       moved += length;
     };
-    while (start < segment.length && moved < left) {
+    while (start < segment.length && moved + scanned < budgetBytes) {
       const commit = segment.commitAt(start, segment.length) ?? segment.reportDamage(start);
       forEachRow(commit, take);
-      left -= commitCostBytes;
-      if (!isCut) start += commit.length;
+      // A commit that takes several steps is charged once, by the last of them.
+      if (isCut) break;
+      scanned += commitCostBytes + deadRows * rowCostBytes;
+      deadRows = 0;
+      start += commit.length;
     }
     const { segments } = this.#log;
     if (moved > 0) {
@@ -68,5 +77,6 @@ export class SegmentCleaner {
       });
     }
     this.#offset = start;
+    return moved + scanned;
   }
 }

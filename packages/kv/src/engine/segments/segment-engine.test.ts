@@ -4,9 +4,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
+import { encodeCommand } from '../../commands/command.ts';
+import { Store } from '../../store.ts';
 import { batchOf, recordAt } from '../../testing/engine-batches.ts';
 import { assertEngineError, engineContract, withDirectory } from '../../testing/engine-contract.ts';
+import { putRequest } from '../../testing/store-driver.ts';
 import { DiskFiles } from './disk-files.ts';
+import { readManifest } from './manifest.ts';
 import { SegmentEngine } from './segment-engine.ts';
 
 engineContract({
@@ -26,7 +30,7 @@ test('the files stay within twice the live data, behind records that never chang
       engine.commit(
         batchOf(first, 100, { removedPositions: first > 8000 ? positions(first - 100, 100) : [] }),
       );
-      engine.shrink();
+      while (engine.isShrinkOverdue) engine.shrink();
       if (first % 1000 !== 1) continue;
       await engine.sync();
       assert.equal(
@@ -37,6 +41,63 @@ test('the files stay within twice the live data, behind records that never chang
     }
     assert.deepEqual(engine.readFrom(1, 7900), positions(1, 7900).map(recordAt));
     await engine.close();
+  }));
+
+for (const kind of ['records', 'metadata entries']) {
+  test(`a step of cleaning moves few small ${kind}, also after a large commit`, () =>
+    withDirectory(async (directory) => {
+      const engine = SegmentEngine.open({ directory });
+      const facts = positions(1, 10_000).map((id) => ({ name: `${id}`, content: Uint8Array.of(1) }));
+      engine.commit(kind === 'records' ? batchOf(1, 10_000) : batchOf(1, 0, { facts }));
+      const { inUseBytes } = engine.size();
+      engine.commit(batchOf(1, 0, { records: [long], removedPositions: [long.position] }));
+      for (let before = engine.size().totalBytes; engine.shrink(); before = engine.size().totalBytes)
+        assert(engine.size().totalBytes - before < inUseBytes / 4);
+      await engine.close();
+      assert(bytesIn(directory) < 1.01 * inUseBytes);
+    }));
+}
+
+const entryOf = (index: number, body) => ({
+  index,
+  term: 1,
+  data: encodeCommand({ requestId: undefined, body }),
+});
+
+test('large writes wait for the steps of cleaning, so that they do not outrun it', () =>
+  withDirectory(async (directory) => {
+    const engine = SegmentEngine.openOn(new DiskFiles(directory), null, 16_384);
+    const store = Store.open(engine, { commitMaxBytes: 8192 });
+    const apply = (body) => store.apply([entryOf(store.appliedIndex + 1, body)]);
+    for (const id of positions(1, 3000)) apply({ $case: 'put', put: putRequest(`${id}`, 'v'.repeat(100)) });
+    for (const round of positions(1, 80)) {
+      apply({ $case: 'put', put: putRequest('large', 'v'.repeat(16_000)) });
+      apply({ $case: 'compaction', compaction: { revision: store.revision, physical: false } });
+      await engine.sync();
+      assert(store.sizeBytes < 2 * store.sizeInUseBytes + 16_384, `in round ${round}`);
+    }
+    await store.close();
+  }));
+
+test('an idle store appends nothing, but its applied index becomes durable', () =>
+  withDirectory(async (directory) => {
+    const store = Store.open(SegmentEngine.open({ directory }));
+    for (const index of [1, 2]) {
+      const before = store.sizeBytes;
+      store.apply([{ index, term: 1, data: null }]);
+      store.digest();
+      const length = store.sizeBytes;
+      assert(length > before);
+      store.digest();
+      assert.equal(await store.sync(), index);
+      assert.deepEqual(readManifest(new DiskFiles(directory)).segments, [{ id: 1, length }]);
+    }
+    await store.close();
+    const before = bytesIn(directory);
+    const reopened = Store.open(SegmentEngine.open({ directory }));
+    assert.equal(reopened.appliedIndex, 2);
+    await reopened.close();
+    assert.equal(bytesIn(directory), before);
   }));
 
 test('a defragmentation frees all space once a view has ended, which still reads its records', () =>
@@ -85,6 +146,7 @@ test('a segment that is deleted while the engine is open fails the next sync', (
     engine.commit(batchOf(1, 10));
     rmSync(join(directory, '0000000001.segment'));
     await assert.rejects(engine.close(), /0000000001\.segment is missing/);
+    assertEngineError(() => engine.commit(batchOf(1, 0)), 'damaged');
   }));
 
 test('cleaning waits for a view, and a defragmentation leaves the last of the disk to writes', () =>

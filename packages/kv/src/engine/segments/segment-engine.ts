@@ -4,6 +4,7 @@ import { ensureDirectory } from '../engine-directory.ts';
 import { diskFull, EngineError } from '../engine-error.ts';
 import type { IndexFile } from '../index-file.ts';
 import { readAheadMinDataBytes, readAheadMinRecords, ReadThread } from '../read-thread.ts';
+import { decodeItem } from './commit-format.ts';
 import { DiskFiles } from './disk-files.ts';
 import type { EngineFiles } from './engine-files.ts';
 import { ItemIndex } from './item-index.ts';
@@ -37,8 +38,8 @@ export class SegmentEngine implements Engine {
   readonly #segmentMinBytes: number;
   readonly #readThread: ReadThread<SegmentReadRequest>;
   #warn = (warning: Error): void => process.emitWarning(warning);
-  /** The size of the last commit, if no cleaning has followed it. */
-  #newBytes = 0;
+  /** What cleaning has yet to move to keep up with the commits. */
+  #owedBytes = 0;
   #closing: Promise<void> | null = null;
 
   /** Creates the directory if necessary. The caller keeps other processes out of it. Throws an EngineError. */
@@ -86,10 +87,14 @@ export class SegmentEngine implements Engine {
   }
 
   commit(batch: EngineBatch): void {
+    this.#log.check();
+    // A start reads every commit. The earlier one with this content becomes durable with the next `sync`, as this one would.
+    if (this.#changesNothing(batch)) return;
     this.#prepareAppend();
     const { length } = this.#log;
     this.#log.append(batch);
-    this.#newBytes = this.#log.length - length;
+    const newBytes = Math.min(this.#log.length - length, this.#segmentMinBytes);
+    this.#owedBytes = Math.max(this.#owedBytes, movedPerNewByte * newBytes);
     // The installation of a snapshot empties the engine, and does not call `shrink`.
     if (this.#isWasteful && !this.#index.hasItemsIn(this.#oldestId)) this.#cleaner.step(0);
   }
@@ -140,9 +145,16 @@ export class SegmentEngine implements Engine {
     return { totalBytes: this.#log.length + this.#log.retiredBytes, inUseBytes: this.#index.liveBytes };
   }
 
+  get isShrinkOverdue(): boolean {
+    return this.#owedBytes > 0;
+  }
+
   shrink(): boolean {
     // The view keeps the next segments too, so to clean them would only take more space.
-    if (!this.#isWasteful || this.#log.waitsForView) return false;
+    if (!this.#isWasteful || this.#log.waitsForView) {
+      this.#owedBytes = 0;
+      return false;
+    }
     this.#clean();
     return true;
   }
@@ -178,6 +190,19 @@ export class SegmentEngine implements Engine {
     }
   }
 
+  #changesNothing({ records, removedPositions, facts, removedFacts }: EngineBatch): boolean {
+    if (records.length + removedPositions.length > 0) return false;
+    if (removedFacts.some((name) => this.#index.metadata.has(name))) return false;
+    return facts.every(({ name, content }) => {
+      const location = this.#index.locationOf(name);
+      if (location === null) return false;
+      const bytes = segmentOf(this.#log.segments, location).bytesAt(location.offset, location.length);
+      // The commit replaces an item that is damaged.
+      const stored = decodeItem(name, bytes, 0, bytes.length);
+      return stored !== null && Buffer.compare(stored.value, content) === 0;
+    });
+  }
+
   /** Keeps the files of the present segments open until `#release`, also if they are cleaned meanwhile. */
   #holdSegments(holders: 'views' | 'reads'): Map<number, Segment> {
     for (const segment of this.#log.segments.values()) segment[holders] += 1;
@@ -204,10 +229,7 @@ export class SegmentEngine implements Engine {
 
   #clean(): void {
     this.#prepareAppend();
-    this.#cleaner.step(
-      this.#segmentMinBytes / 8 + movedPerNewByte * Math.min(this.#newBytes, this.#segmentMinBytes),
-    );
-    this.#newBytes = 0;
+    this.#owedBytes = Math.max(0, this.#owedBytes - this.#cleaner.step(this.#segmentMinBytes / 4));
   }
 
   #prepareAppend(): void {

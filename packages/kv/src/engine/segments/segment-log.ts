@@ -79,7 +79,7 @@ export class SegmentLog {
 
   /** After an error nothing has changed, and the next commit takes the place of this one. */
   append(batch: EngineBatch): void {
-    if (this.#failure !== null) throw this.#failure;
+    this.check();
     const { table, whole } = lengthsOf(batch);
     if (whole > this.#buffer.length && whole <= keptBufferMaxBytes)
       this.#buffer = new Uint8Array(whole + (whole >> 2));
@@ -125,6 +125,11 @@ export class SegmentLog {
   async sync(): Promise<void> {
     this.syncSoon();
     await this.#syncing;
+    this.check();
+  }
+
+  /** Throws if a flush has failed, or the files are closed. */
+  check(): void {
     if (this.#failure !== null) throw this.#failure;
   }
 

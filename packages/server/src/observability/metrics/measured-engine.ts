@@ -54,6 +54,10 @@ export class MeasuredEngine implements Engine {
     return this.#inner.size();
   }
 
+  get isShrinkOverdue(): boolean {
+    return this.#inner.isShrinkOverdue === true;
+  }
+
   shrink(): boolean {
     return this.#inner.shrink();
   }
