@@ -71,7 +71,7 @@ export const timelineMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/replica/src/membership/start/decide-start.ts',
-        find: 'isWrittenBeforeBootstrap && (isInFolder || note.awaitsBucket)',
+        find: 'wasMissed && note.raisesAlarm',
         replace: 'true',
       },
     ],

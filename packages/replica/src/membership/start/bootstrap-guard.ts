@@ -21,6 +21,7 @@ import {
   type BackupSource,
   type BootstrapIds,
   describeBackup,
+  isFolder,
   type OwnBackup,
 } from './own-backup.ts';
 import { searchBucket } from './search-bucket.ts';
@@ -74,7 +75,6 @@ export class BootstrapGuard {
   #found: OwnBackup | null = null;
   #member: Member | null = null;
   #alarm: Alarm | undefined;
-  #hasRaisedAlarm = false;
 
   constructor(options: BootstrapGuardOptions) {
     const { backup, folder } = options;
@@ -142,8 +142,10 @@ export class BootstrapGuard {
       // What was written since the searches began is not from a cluster that this one has replaced.
       bootstrappedMs: Math.floor(this.options.clock.wallMs() - (passed[0]?.elapsedMs ?? 0)),
       watchesBucket: bucket !== undefined,
-      // Otherwise the others have decided, and may have been told to start empty.
-      raisesAlarm: passed.length === this.#sources.length,
+      // Unless all have passed, the others have decided, and may have been told to start empty.
+      raisesAlarm:
+        passed.length === this.#sources.length &&
+        passed.some((each) => each.answer === null || isFolder(each)),
       awaitsBucket: bucket?.answer === null,
     };
   }
@@ -223,8 +225,13 @@ export class BootstrapGuard {
       const earlier = latest && (await search({ ...query, writtenBeforeMs: bootstrappedMs }));
       query.signal.throwIfAborted();
       if (option === 'backup-url' && note.awaitsBucket && earlier === null) {
-        await writeBootstrapNote(this.options, { ...note, awaitsBucket: false });
-        this.#note = { ...note, awaitsBucket: false };
+        const answered = {
+          ...note,
+          awaitsBucket: false,
+          raisesAlarm: note.raisesAlarm && this.#sources.some(isFolder),
+        };
+        await writeBootstrapNote(this.options, answered);
+        this.#note = answered;
       }
       const backup = earlier ?? latest;
       if (backup === null) continue;
@@ -249,15 +256,15 @@ export class BootstrapGuard {
     const own = `history ${historyId.toString(16)} at revision ${member.store.revision}`;
     const description = `it began empty beside the backup of an earlier history, whose data it lacks: ${describeBackup(found)}; the cluster has ${own}. ${compare}. To keep the earlier data, stop all members, and bring back their data directories or restore that backup: see docs/operating/restore.md. To keep this cluster's data, run "quorate alarm disarm"`;
     this.#alarm?.report({ id: reportIdOf(historyId), memberId: 0n, description });
-    this.#hasRaisedAlarm = true;
     this.#found = found;
   }
 
   #remedy({ source }: OwnBackup): Wording {
-    const keep = this.#hasRaisedAlarm
+    const isStopped = this.#member !== null && standingStaleReports(this.#member.store).length > 0;
+    const keep = isStopped
       ? 'run "quorate alarm disarm"'
       : advice`restart this member once with ${flags({ 'start-empty': true })}, or move that backup away`;
-    return advice`${compare}. To get that data back, restore it from ${source}: see docs/operating/restore.md. To keep this cluster, ${keep}.`;
+    return advice`${compare}. Otherwise this cluster lacks that data, and gives out its revisions and fencing tokens again. To get it back, restore it from ${source}: see docs/operating/restore.md. To keep this cluster, ${keep}.`;
   }
 }
 

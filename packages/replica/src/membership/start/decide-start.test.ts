@@ -253,7 +253,11 @@ for (const [rule, facts, expected] of [
   ['its search was given up', {}, 'raise-alarm'],
   ['the bucket has answered', answered, 'fail-doctor'],
   ['the URL is a folder', { ...answered, backup: { ...backup, source: 'file:///b' } }, 'raise-alarm'],
-  ['it is a snapshot in a folder', { ...answered, backup: { ...backup, kind: 'file' } }, 'raise-alarm'],
+  [
+    'it is a snapshot in a folder',
+    { ...answered, backup: { ...backup, source: '/b/a.snapshot' } },
+    'raise-alarm',
+  ],
   ['its first write came after the bootstrap', { isWrittenBeforeBootstrap: false }, 'fail-doctor'],
   ['others have decided', { note: { raisesAlarm: false, awaitsBucket: true } }, 'fail-doctor'],
   ['it may be the own one', { marksOwnBackups: false }, 'fail-doctor'],

@@ -15,7 +15,7 @@ import {
   type Running,
   runningOf,
 } from './answers.ts';
-import { describeBackup } from './own-backup.ts';
+import { describeBackup, isFolder } from './own-backup.ts';
 import type {
   FormerOwner,
   Ids,
@@ -81,8 +81,7 @@ export function decideStart(facts: StartFacts): StartDecision {
  */
 export function decideLateBackup(facts: LateFacts): 'raise-alarm' | 'fail-doctor' {
   const { note, backup, marksOwnBackups, isWrittenBeforeBootstrap } = facts;
-  const isInFolder = backup.kind === 'file' || /^file:/i.test(backup.source);
-  const wasMissed = isWrittenBeforeBootstrap && (isInFolder || note.awaitsBucket);
+  const wasMissed = isWrittenBeforeBootstrap && (isFolder(backup) || note.awaitsBucket);
   return wasMissed && note.raisesAlarm && marksOwnBackups ? 'raise-alarm' : 'fail-doctor';
 }
 
@@ -498,7 +497,9 @@ function waitForSearch(
   return wait(elapsedMs >= slowSearchMs ? reason : null);
 }
 
-function backupRefusal({ searches }: StartFacts): Wording | null {
+function backupRefusal(facts: StartFacts): Wording | null {
+  const { searches } = facts;
+  if (searches?.some((search) => isPending(search, facts)) === true) return null;
   const backup = searches
     ?.map(({ answer }) => answer)
     .find((answer) => answer !== null && answer !== 'no-backup');

@@ -38,6 +38,11 @@ export type BackupSource = {
   readonly search: (query: BackupQuery) => Promise<OwnBackup | null>;
 };
 
+/** Whether a source is a path or a `file:` URL. */
+export function isFolder({ source }: { readonly source: string }): boolean {
+  return !/^(?!file:)\w{2,}:\/\//i.test(source);
+}
+
 /** Such as `s3://backups has a backup of cluster c1 with revision 7 or later`. */
 export function describeBackup({ kind, source, clusterId, revision }: OwnBackup): string {
   const cluster = `cluster ${clusterId.toString(16)}`;

@@ -53,7 +53,7 @@ export async function runStart(settings: StartSettings, host: StartHost): Promis
     const answers = await askAround(known, host.peers);
     const decide = (): StartDecision =>
       decideStart({ ...known, ...answers, searches: searches.facts, elapsedMs: elapsedMs() });
-    if (decide().kind === 'search-backups') await searches.begin(bootstrapGuard);
+    if (!signal?.aborted && decide().kind === 'search-backups') await searches.begin(bootstrapGuard);
     if (signal?.aborted === true) return null;
     const decision = decide();
     // Initial members that are started together must not lose time.

@@ -232,6 +232,7 @@ for (const [atStart, url, firstWrite, alarms] of [
   ['answers', 'file:///backups', 'after', 0],
   ['is down', 's3://backups', 'before', 1],
   ['is down', 's3://backups', 'after', 0],
+  ['answers before a move to a folder', 's3://backups', 'before', 0],
   ['answers late', 's3://backups', 'before', 0],
 ] as const) {
   test(`${url} ${atStart}, and then shows writes from ${firstWrite} the bootstrap: ${alarms} alarms`, async () => {
@@ -239,7 +240,7 @@ for (const [atStart, url, firstWrite, alarms] of [
     const site = new Site();
     const initialMembers = configure('a', `--data-dir=${folder.path}`);
     const chain = await site.add(initialMembers, { revision: 1 });
-    Object.assign(site.bucket, { url, isDown: atStart !== 'answers' });
+    Object.assign(site.bucket, { url, isDown: /down|late/.test(atStart) });
     const first = site.guard(initialMembers);
     assert.equal(await site.finish(site.start(first)), null);
     await first.watch(member(initialMembers, { unpublished: true }));
@@ -247,6 +248,7 @@ for (const [atStart, url, firstWrite, alarms] of [
     if (atStart === 'answers late')
       await site.until(() => !readFileSync(join(folder.path, 'backup-founding'), 'utf8').includes('awaits'));
     first.stop();
+    if (atStart.includes('move')) Object.assign(site.bucket, { url: 'file:///other' });
     const wallMs = firstWrite === 'before' ? 5 : site.clock.wallMs();
     const name = objectName({ ...chain, kind: 'snapshot', index: 12, revision: 2, wallMs, link: 0 });
     site.bucket.objects.set(name, new Uint8Array(0));
