@@ -38,8 +38,8 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
   readonly #met = new Map<Volume, Map<Leadership, LogPosition>>();
   /** By member id and term. If an old copy repeats both, the earlier process has ended. */
   readonly #leaderships = new Map<string, Leadership>();
-  /** For each write, the index and the term at which volumes have first applied it. */
-  readonly #firstEntries = new Map<string, Set<string>>();
+  /** The entries by which any volume has applied a write. */
+  readonly #appliedEntries: LogPosition[] = [];
   readonly #stops = { 'other-history': new Set<Volume>(), damaged: new Set<Volume>() };
   /** For each volume, the writes that were acknowledged when its member last started. */
   readonly #earlierWrites = new Map<Volume, ReadonlySet<string>>();
@@ -196,10 +196,10 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     if (core.role === 'leader')
       for (const entry of entries) for (const key of writesIn([entry]).keys()) this.timelines.propose(key);
     record.stepped(core);
-    for (const [key, { index, term }] of writesIn(output.entriesToApply)) {
+    for (const [key, { index }] of writesIn(output.entriesToApply)) {
       if (record.writes.has(key)) continue;
       record.writes.set(key, index);
-      this.#firstEntries.set(key, (this.#firstEntries.get(key) ?? new Set<string>()).add(`${index} ${term}`));
+      this.#appliedEntries.push({ leadership: record.last.leadership, index });
     }
     if (output.events.some(({ type }) => type === 'configuration-changed')) noteMembers(record, core);
     if (this.#changedAtUs === null && record.committed.index > this.realEnd.index)
@@ -210,7 +210,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
 
   #observe(volume: Volume, replica: Replica): void {
     const { store } = replica;
-    const { writes } = this.recordOf(volume);
+    const { writes, last } = this.recordOf(volume);
     const keys = new Set(this.timelines.observe(holdingOf(volume, replica)));
     for (const [key, index] of writes) {
       if (index <= store.appliedIndex && !keys.has(key))
@@ -221,7 +221,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
       if (this.#reportIds.has(id)) continue;
       this.#reportIds.add(id);
       // If two branches have each committed their own entry of a retried write, each lacks that of the other.
-      const lacksEntry = this.#firstEntries.values().some(({ size }) => size > 1);
+      const lacksEntry = this.#appliedEntries.some((entry) => areApart(entry, last));
       if (this.#changedAtUs === null || (this.timelines.applied.isSubsetOf(keys) && !lacksEntry))
         this.#fail('false-alarm', `${volume.name} lacks no write, and has the alarm STALE: ${description}`);
     }

@@ -157,7 +157,8 @@ export class Operator {
     for (const [name, bytes] of hidden) objects.set(name, bytes);
     if (writes === 'after') await writeInStaging();
     // A disk that fails can lose the note of the bootstrap.
-    const isWatched = production.every(({ hasFailed, setup: { startsEmpty } }) => !hasFailed && !startsEmpty);
+    const sound = production.filter(({ hasFailed, setup: { startsEmpty } }) => !hasFailed && !startsEmpty);
+    const isWatched = sound.length === production.length || sound.some((each) => each.hasMissedBackup);
     if (writes === 'before' && isWatched && (isDownAtStart || slips.isFolder === true))
       await control.until(
         'production stops for the backup that it has missed',

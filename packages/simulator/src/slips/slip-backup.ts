@@ -67,7 +67,10 @@ export class SlipBackup {
     const wasDisturbed = (this.bucket.disturbedAtUs.get(volume.initialMember.host) ?? -1) >= sinceUs;
     const wasHidden = slips.isFolder === true || (wasDisturbed && slips.waitsForBackup !== true);
     // An earlier write may still be on its way to the bucket.
-    if (outcome.kind === 'bootstrap')
+    if (
+      outcome.kind === 'bootstrap' &&
+      outcome.passed.some(({ answer }) => slips.isFolder === true || answer === null)
+    )
       volume.hasMissedBackup = wasHidden && (hasWrites || this.#timelines.acknowledged.size > 0);
   }
 

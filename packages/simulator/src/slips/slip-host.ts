@@ -228,7 +228,9 @@ export class SlipHost implements AskedHost {
     const peers = new SimulatedStartPeers({ kernel, network, life, host, hosts: this.#hosts });
     const outcome = await runStart(this.#settingsOf(volume, former), { ...parts, peers });
     assert(outcome !== null);
-    this.#backup?.decided(volume, outcome, sinceUs);
+    const startsEmpty = parts.bootstrapGuard?.options.startsEmpty === true;
+    assert(!startsEmpty || outcome.kind !== 'refuse' || outcome.code !== 'backup-exists');
+    if (!startsEmpty) this.#backup?.decided(volume, outcome, sinceUs);
     this.#keptVolume = outcome.kind === 'refuse' && outcome.code === 'other-history' ? volume : null;
     if (outcome.kind === 'refuse') {
       trace.story(name, String(outcome.reason));
