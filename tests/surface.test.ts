@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { declaredSurface } from '../release/surface/current-surface.ts';
 import { compare, explain, readList, updated } from '../release/surface/surface-list.ts';
 
-test('commands, flags, variables, routes, RPCs, messages, metrics and exit codes are as recorded', async () => {
+test('commands, flags, variables, routes, RPCs, messages, metrics, alerts, spans, chart values and exit codes are as recorded', async () => {
   for (const [name, lines] of Object.entries(await declaredSurface())) {
     const problems = explain(compare(readList(name), lines));
     assert(problems === '', `release/surface/${name}.txt\n${problems}`);
