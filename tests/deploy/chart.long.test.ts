@@ -53,7 +53,7 @@ describe('the Helm chart', { skip: missingKubernetes }, () => {
   });
 
   test('takes the values of the guide', () => {
-    const values = `${new Guide('deploy/helm/README.md').block('credentialsSecret')}  wait-for-backup: false\n`;
+    const values = `${new Guide('deploy/helm/README.md').block('keySecret')}  wait-for-backup: false\n`;
     const { spec } = objectsOf(render(values, 'shop'))['StatefulSet/shop-quorate'];
     const [{ image, env, envFrom, volumeMounts }] = spec.template.spec.containers;
     assert.equal(image, 'registry.example.com/quorate:1.0');
@@ -69,6 +69,76 @@ describe('the Helm chart', { skip: missingKubernetes }, () => {
     assert.equal(spec.volumeClaimTemplates[0].spec.storageClassName, 'fast');
   });
 
+  test('mounts the CA of a private S3 server, and renders the same twice', () => {
+    const values = new Guide('deploy/helm/README.md').block('company-ca');
+    const rendered = render(values);
+    assert.equal(render(values), rendered);
+    const { containers, volumes } = objectsOf(rendered)['StatefulSet/quorate'].spec.template.spec;
+    assert.equal(containers[0].env.AWS_CA_BUNDLE, '/company-ca/ca.crt');
+    assert.equal(containers[0].volumeMounts['/company-ca'].name, 'company-ca');
+    assert.deepEqual(volumes.at(-1), { name: 'company-ca', configMap: { name: 'company-ca' } });
+  });
+
+  test('narrows the NetworkPolicy, which still admits the members', () => {
+    const values = new Guide('deploy/helm/README.md').block('allowExternal');
+    const { ingress, podSelector } = objectsOf(render(values))['NetworkPolicy/quorate'].spec;
+    assert.deepEqual(
+      ingress.map(({ from }) => from),
+      [
+        [{ podSelector }, { podSelector: { matchLabels: { 'quorate-client': 'true' } } }],
+        [{ podSelector }],
+        [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'monitoring' } } }],
+      ],
+    );
+  });
+
+  test('leaves out what a team brings itself', () => {
+    const objects = objectsOf(
+      render(`
+      networkPolicy: { enabled: false }
+      podDisruptionBudget: { enabled: false }
+      podSecurityContext: { enabled: false }
+      serviceAccount: { create: false, name: ours }`),
+    );
+    assert.doesNotMatch(Object.keys(objects).join(), /NetworkPolicy|PodDisruptionBudget|ServiceAccount/);
+    const { spec } = objects['StatefulSet/quorate'].spec.template;
+    assert.deepEqual(spec.securityContext, {});
+    assert.partialDeepStrictEqual(spec, { serviceAccountName: 'ours', automountServiceAccountToken: true });
+    assert.equal(objects['RoleBinding/quorate'].subjects[0].name, 'ours');
+  });
+
+  test('takes the customary values, and keeps their labels out of the selectors', () => {
+    const objects = objectsOf(
+      render(`
+      fullnameOverride: store
+      commonLabels: { team: shop }
+      podLabels: { tier: data }
+      minReadySeconds: 10
+      containerSecurityContext: { readOnlyRootFilesystem: false }
+      service: { type: NodePort, nodePort: 30379, annotations: { a: b } }
+      podDisruptionBudget: { minAvailable: 2 }
+      monitoring: { podMonitor: true }`),
+    );
+    for (const { metadata, spec } of Object.values(objects)) {
+      assert.equal(metadata.labels.team, 'shop');
+      assert.doesNotMatch(JSON.stringify({ ...spec, template: null }), /team|tier|maxUnavailable/);
+    }
+    const securityContext = { readOnlyRootFilesystem: false, allowPrivilegeEscalation: false };
+    const template = {
+      metadata: { labels: { team: 'shop', tier: 'data' } },
+      spec: { containers: [{ securityContext }] },
+    };
+    assert.partialDeepStrictEqual(objects, {
+      'StatefulSet/store': { spec: { minReadySeconds: 10, template } },
+      'Service/store-client': {
+        metadata: { annotations: { a: 'b' } },
+        spec: { type: 'NodePort', ports: [{ nodePort: 30379 }] },
+      },
+      'PodDisruptionBudget/store': { spec: { minAvailable: 2 } },
+      'PodMonitor/quorate-store': {},
+    });
+  });
+
   test('refuses wrong values by their name', () => {
     for (const [values, name] of [
       ['replicaCount: 3', /replicaCount/],
@@ -77,6 +147,11 @@ describe('the Helm chart', { skip: missingKubernetes }, () => {
       ['image: { tag: 1.10 }', /tag/],
       ['storage: { size: 10GB }', /size/],
       ['options: { logLevel: warn }', /logLevel/],
+      ['fullnameOverride: My_Store', /fullnameOverride/],
+      ['podLabels: { app.kubernetes.io/name: shop }', /podLabels cannot change/],
+      ['extraEnv: [{ name: PORT, value: 1 }]', /extraEnv/],
+      ['extraEnv: [{ name: QUORATE_DATA_DIR, value: /x }]', /extraEnv has QUORATE_DATA_DIR/],
+      ['networkPolicy: { extraIngress: [{ podSelector: {} }] }', /podSelector/],
     ] as const)
       assert.throws(() => render(values), name);
   });

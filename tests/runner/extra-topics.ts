@@ -45,7 +45,7 @@ export const extraTopics: readonly ExtraTopic[] = [
   },
   {
     name: 'Kubernetes',
-    tests: ['tests/deploy/{chart,kubernetes}.long.test.ts'],
+    tests: ['tests/deploy/{chart,chart-releases,kubernetes}.long.test.ts'],
     sources: [
       'deploy/{helm,kubernetes,monitoring}/**',
       'packages/server/src/lifecycle/{discovery,joining}/**',

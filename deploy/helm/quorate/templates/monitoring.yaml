@@ -1,15 +1,17 @@
 {{- $name := include "quorate.name" . }}
-{{- $labels := include "quorate.labels" . }}
+{{- $selector := include "quorate.selector" . }}
+{{- $labels := merge (fromJson $selector) (.Values.monitoring.labels | default dict) (.Values.commonLabels | default dict) | toJson }}
 {{- if .Values.monitoring.podMonitor }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ $name }}
+  {{- /* The job is named after this object, and the alerts select jobs with "quorate" in their name. */}}
+  name: {{ contains "quorate" $name | ternary $name (print "quorate-" $name) }}
   namespace: {{ .Release.Namespace | quote }}
-  labels: {{ merge (fromJson $labels) .Values.monitoring.labels | toJson }}
+  labels: {{ $labels }}
 spec:
   selector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ $selector }}
   podMetricsEndpoints:
     - port: metrics
       interval: 15s
@@ -24,6 +26,6 @@ kind: PrometheusRule
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace | quote }}
-  labels: {{ merge (fromJson $labels) .Values.monitoring.labels | toJson }}
+  labels: {{ $labels }}
 spec: {{- .Files.Get "rules.yaml" | nindent 2 }}
 {{- end }}

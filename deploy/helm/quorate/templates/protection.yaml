@@ -1,5 +1,9 @@
 {{- $name := include "quorate.name" . }}
 {{- $labels := include "quorate.labels" . }}
+{{- $selector := include "quorate.selector" . }}
+{{- $budget := .Values.podDisruptionBudget | default dict }}
+{{- $policy := .Values.networkPolicy | default dict }}
+{{- if dig "enabled" true $budget }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -7,9 +11,15 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels: {{ $labels }}
 spec:
-  maxUnavailable: 1
+  {{- with $budget.minAvailable }}
+  minAvailable: {{ toJson . }}
+  {{- else }}
+  maxUnavailable: {{ dig "maxUnavailable" 1 $budget | toJson }}
+  {{- end }}
   selector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ $selector }}
+{{- end }}
+{{- if dig "enabled" true $policy }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -19,14 +29,26 @@ metadata:
   labels: {{ $labels }}
 spec:
   podSelector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ $selector }}
   policyTypes: [Ingress]
   ingress:
     - ports:
         - port: client
         - port: metrics
+      {{- if not (dig "allowExternal" true $policy) }}
+      from:
+        {{- /* Members ask each other's client port when they join or stop. */}}
+        - podSelector:
+            matchLabels: {{ $selector }}
+        - podSelector:
+            matchLabels: { {{ $name }}-client: "true" }
+      {{- end }}
     - ports:
         - port: peer
       from:
         - podSelector:
-            matchLabels: {{ $labels }}
+            matchLabels: {{ $selector }}
+    {{- range $policy.extraIngress }}
+    - {{ toJson . }}
+    {{- end }}
+{{- end }}

@@ -1,5 +1,7 @@
 {{- $name := include "quorate.name" . }}
 {{- $labels := include "quorate.labels" . }}
+{{- $selector := include "quorate.selector" . }}
+{{- $service := .Values.service | default dict }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,7 +9,7 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels: {{ $labels }}
 spec:
-  selector: {{ $labels }}
+  selector: {{ $selector }}
   clusterIP: None
   publishNotReadyAddresses: true
   ports:
@@ -21,9 +23,21 @@ kind: Service
 metadata:
   name: {{ $name }}-client
   namespace: {{ .Release.Namespace | quote }}
-  labels: {{ $labels }}
+  labels: {{ merge dict ($service.labels | default dict) (fromJson $labels) | toJson }}
+  {{- with $service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
-  selector: {{ $labels }}
+  {{- with $service.type }}
+  type: {{ . }}
+  {{- end }}
+  {{- with $service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  selector: {{ $selector }}
   ports:
     - name: client
       port: 2379
+      {{- with $service.nodePort }}
+      nodePort: {{ . }}
+      {{- end }}

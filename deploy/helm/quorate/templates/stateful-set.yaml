@@ -1,6 +1,7 @@
 {{- /* deploy/kubernetes/base has the reasons for these settings. A test holds the two equal. */ -}}
 {{- $name := include "quorate.name" . }}
 {{- $labels := include "quorate.labels" . }}
+{{- $selector := include "quorate.selector" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -12,31 +13,31 @@ metadata:
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
+  {{- with .Values.minReadySeconds }}
+  minReadySeconds: {{ . }}
+  {{- end }}
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:
       partition: 0
   selector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ $selector }}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ merge dict (.Values.podLabels | default dict) (fromJson $labels) | toJson }}
       {{- with .Values.podAnnotations }}
       annotations: {{ toJson . }}
       {{- end }}
     spec:
-      serviceAccountName: {{ $name }}
+      serviceAccountName: {{ include "quorate.account" . | quote }}
+      {{- if not (dig "create" true .Values.serviceAccount) }}
+      {{- /* The members need the token, which an account of yours may withhold by default. */}}
+      automountServiceAccountToken: true
+      {{- end }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 604800
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+      securityContext: {{ list (include "quorate.podSecurity" .) .Values.podSecurityContext | include "quorate.securityContext" }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets: {{ toJson . }}
       {{- end }}
@@ -61,7 +62,7 @@ spec:
           whenUnsatisfiable: DoNotSchedule
           nodeTaintsPolicy: Honor
           labelSelector: &members
-            matchLabels: {{ $labels }}
+            matchLabels: {{ $selector }}
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -91,10 +92,18 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            {{- $variables := list "POD_NAME" "POD_NAMESPACE" }}
             {{- range $flag, $value := mergeOverwrite (include "quorate.options" . | fromYaml) (.Values.options | default dict) }}
-            - name: QUORATE_{{ $flag | replace "-" "_" | upper }}
+            {{- $variables = $flag | replace "-" "_" | upper | print "QUORATE_" | append $variables }}
+            - name: {{ last $variables }}
               {{- /* Without toJson, a large number would get an exponent. */}}
               value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+            {{- end }}
+            {{- range .Values.extraEnv }}
+            {{- if has .name $variables }}
+            {{- fail (printf "extraEnv has %s, which the chart sets already: remove it, and change the member's options in the value options" .name) }}
+            {{- end }}
+            - {{ toJson . }}
             {{- end }}
           {{- with .Values.backup.credentialsSecret }}
           envFrom:
@@ -132,11 +141,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 2
           resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
+          securityContext: {{ list (include "quorate.containerSecurity" .) .Values.containerSecurityContext | include "quorate.securityContext" }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -151,6 +156,9 @@ spec:
               mountPath: /backup
               readOnly: true
             {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - name: secret
           secret:
@@ -161,6 +169,9 @@ spec:
           secret:
             secretName: {{ quote . }}
             defaultMode: 0440
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
