@@ -145,6 +145,7 @@ describe('the Helm chart', { skip: missingKubernetes }, () => {
       ['replicas:', /replicas/],
       ['replicas: 10', /replicas/],
       ['image: { tag: 1.10 }', /tag/],
+      ['image: { repository: }', /repository/],
       ['storage: { size: 10GB }', /size/],
       ['options: { logLevel: warn }', /logLevel/],
       ['fullnameOverride: My_Store', /fullnameOverride/],
