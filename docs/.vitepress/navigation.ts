@@ -77,7 +77,7 @@ const sections: readonly Section[] = [
       'docs/operating/upgrades.md',
       'docs/operating/older-releases.md',
       'docs/operating/upgrade-notes.md',
-      'docs/operating/kubernetes.md',
+      'docs/operating/kubernetes-datastore.md',
     ],
   },
   {

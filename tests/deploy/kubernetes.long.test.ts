@@ -121,7 +121,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     const secret = await plane.kubectl('get', 'secret/web-certs', '-o=jsonpath={.data}');
     assert.match(Object.keys(JSON.parse(secret)).join(), /^ca\.crt,(web-\d\.crt,web-\d\.key,?){3}$/);
 
-    const store = new Guide('docs/operating/kubernetes.md', shop);
+    const store = new Guide('docs/operating/kubernetes-datastore.md', shop);
     await writeFile(join(shop, 'kubeadm.yaml'), store.block('kind: ClusterConfiguration'));
     // Without a version, kubeadm would ask the internet for the newest one.
     const pin = 'echo "kubernetesVersion: $(kubeadm version -o short)" >> kubeadm.yaml';

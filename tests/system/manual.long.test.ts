@@ -212,7 +212,7 @@ test('operate a cluster', async () => {
 test('move the data of Kubernetes from etcd', { skip: missingEtcd }, async () => {
   await using directory = await TemporaryDirectory.create();
   await using etcd = await EtcdProcess.start();
-  const guide = new Guide('docs/operating/kubernetes.md', directory.path, {
+  const guide = new Guide('docs/operating/kubernetes-datastore.md', directory.path, {
     2379: Number(etcd.endpoint.split(':')[1]),
     10000: 1,
   });
