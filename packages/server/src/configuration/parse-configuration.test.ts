@@ -405,6 +405,21 @@ test('a misspelt variable causes a warning, and other variables do not', () => {
   ]);
 });
 
+test('every size takes the binary units of Kubernetes', () => {
+  for (const [flag, key, text, bytes] of [
+    ['--quota-backend-bytes', 'quotaBackendBytes', '8Gi', 8 * 2 ** 30],
+    ['--memory-budget-bytes', 'memoryBudgetBytes', '1.5Gi', 1.5 * 2 ** 30],
+    ['--max-request-bytes', 'maxRequestBytes', '512Ki', 2 ** 19],
+    ['--snapshot-catchup-bytes', 'snapshotCatchupBytes', '2Mi', 2 ** 21],
+    ['--snapshot-log-bytes', 'snapshotLogBytes', '1Ti', 2 ** 40],
+  ] as const) {
+    for (const size of [text, `${text}B`, `${bytes}B`])
+      assert.equal(parse({ flags: [flag, size] }).configuration[key], bytes, size);
+  }
+  for (const size of ['8G', '8GB', '8gi', '8i', 'Gi'])
+    assert.throws(() => parse({ flags: ['--quota-backend-bytes', size] }), /is no size/, size);
+});
+
 test('a quota above 8 GiB causes a warning', () => {
   assert.deepEqual(parse({ flags: ['--quota-backend-bytes', '8GiB'] }).warnings, []);
   const [warning = ''] = parse({ flags: ['--quota-backend-bytes', '8.5GiB'] }).warnings;

@@ -137,18 +137,18 @@ export function wholeNumber(range: {
 
 const byteUnits: ReadonlyMap<string, number> = new Map([
   ['', 1],
-  ['B', 1],
-  ['KiB', 1024],
-  ['MiB', 1024 * 1024],
-  ['GiB', 1024 * 1024 * 1024],
+  ['Ki', 1024],
+  ['Mi', 1024 ** 2],
+  ['Gi', 1024 ** 3],
+  ['Ti', 1024 ** 4],
 ]);
 
-/** A size in bytes, as a number or with a binary unit: `1572864`, `1.5MiB`. */
+/** A size in bytes, as a number or with a binary unit: `1572864`, `1.5MiB`, or `1.5Mi` as in Kubernetes. */
 export function byteSize(range: { min: number; max: number }): ValueType<number> {
   const { min, max } = range;
   const limits = `${formatBytes(min)} to ${formatBytes(max)}`;
   const parseText = (value: string): number => {
-    const match = /^([0-9]+(?:\.[0-9]+)?) ?([KMG]iB|B|)$/.exec(inDecimal(value));
+    const match = /^([0-9]+(?:\.[0-9]+)?) ?([KMGT]i|)B?$/.exec(inDecimal(value));
     const bytes =
       match === null ? Number.NaN : Number(match[1]) * (byteUnits.get(match[2] ?? '') ?? Number.NaN);
     if (!Number.isSafeInteger(bytes) || bytes < min || bytes > max) {
@@ -157,7 +157,7 @@ export function byteSize(range: { min: number; max: number }): ValueType<number>
     return bytes;
   };
   return {
-    description: `bytes, plainly or with KiB, MiB or GiB, ${limits}`,
+    description: `bytes, plainly or with a binary unit such as MiB or Mi, ${limits}`,
     placeholder: 'BYTES',
     parseText,
     parseFileValue: (value) => parseText(scalarText(value)),
@@ -261,9 +261,9 @@ export function scalarText(value: unknown): string {
 }
 
 function formatBytes(bytes: number): string {
-  for (const unit of ['GiB', 'MiB', 'KiB']) {
+  for (const unit of ['Gi', 'Mi', 'Ki']) {
     const size = byteUnits.get(unit) ?? 1;
-    if (bytes >= size && Number.isInteger((bytes * 2) / size)) return `${bytes / size}${unit}`;
+    if (bytes >= size && Number.isInteger((bytes * 2) / size)) return `${bytes / size}${unit}B`;
   }
   return String(bytes);
 }
