@@ -423,8 +423,11 @@ async function takeLock(fileSystem: FileSystem, path: string): Promise<FileLock>
   );
 }
 
-/** The root of a new ext4 volume has `lost+found`. A pod has its temporary directory in `.tmp`. */
-const vacantNames: ReadonlySet<string> = new Set(['lock', 'lock.pid', 'lost+found', '.tmp']);
+/**
+ * The root of a new ext4 volume has `lost+found`. A pod has its temporary directory in `.tmp`. An operator moves old data
+ * into `.kept`, because a mount point cannot be renamed.
+ */
+const vacantNames: ReadonlySet<string> = new Set(['lock', 'lock.pid', 'lost+found', '.tmp', '.kept']);
 
 /** Rejects with `not-empty` if there is a file other than those of the lock and of the volume. */
 async function checkVacant(
@@ -441,7 +444,7 @@ async function checkVacant(
   if (first === undefined) return;
   throw new StorageError(
     'not-empty',
-    `the directory ${path} is not empty: there is ${first} in it; choose another one, or move away what is in it`,
+    `the directory ${path} is not empty: there is ${first} in it; choose another one, or move away what is in it, for example into ${path}/.kept`,
     { file: path },
   );
 }

@@ -260,7 +260,10 @@ describe('restoring', () => {
     await fileSystem.remove('/data/precious');
     // The root of a new volume counts as empty.
     await fileSystem.makeDirectory('/data/lost+found');
+    await fileSystem.makeDirectory('/data/.kept');
+    await write(fileSystem, '/data/.kept/precious', Buffer.from('x'));
     await restoreBackup(options(fileSystem));
+    assert.equal((await read(fileSystem, '/data/.kept/precious')).toString(), 'x');
     await assert.rejects(restoreBackup(options(fileSystem)), { code: 'not-empty' });
   });
 
