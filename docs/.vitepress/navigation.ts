@@ -72,6 +72,7 @@ const sections: readonly Section[] = [
       'docs/operating/buckets.md',
       'docs/operating/restore.md',
       'docs/operating/restore-again.md',
+      'docs/operating/recover-in-pods.md',
       'docs/operating/practice.md',
       'docs/operating/undo.md',
       'docs/operating/upgrades.md',

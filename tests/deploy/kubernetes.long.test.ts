@@ -83,6 +83,49 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await readme.succeeds(setUp + readme.block('rollout status').replaceAll('shop', node.namespace));
   }
 
+  const recovery = new Guide('docs/operating/recover-in-pods.md');
+  const steps = {
+    prepare: recovery.block('move_away()'),
+    stop: recovery.block('createServer'),
+    compare: recovery.block('inspect position'),
+    choose: recovery.block('chosen=$name-2'),
+    copy: recovery.block('snapshot save'),
+    recover: recovery.block('quorate recover').replace('--data-dir', '--yes --data-dir'),
+    restore: recovery.block('backup restore'),
+    doctor: recovery.block('quorate doctor'),
+    disarm: recovery.block('alarm disarm'),
+    start: recovery.block('"command": null'),
+  };
+
+  /** Runs commands in the shell that the guide to recovery prepares. */
+  async function follow(script: string): Promise<string> {
+    const prepare = steps.prepare.replace('shop', node.namespace);
+    return recovery.succeeds(setUp + node.kubectlWithExec + prepare + script);
+  }
+
+  /** Stops the members by the guide, runs the commands in the idle pods, and starts the members. */
+  async function whileIdle(script: string): Promise<string> {
+    const { length } = node.pods;
+    await follow(steps.stop);
+    await eventually('the pods are idle, alive and not ready', async () => {
+      assert.equal(node.pods.filter(({ container }) => container.command !== undefined).length, length);
+      for (const pod of node.pods) {
+        assert((await fetch(`http://${pod.options.address}:2381/livez`, { method: 'HEAD' })).ok);
+        assert(!(await pod.isReady()));
+      }
+    });
+    const output = await follow(`${script}\n${steps.start}`);
+    await eventually('the pods are back', () => assert.equal(node.pods.length, length));
+    return output;
+  }
+
+  /** Asserts that the last `count` folders that `move_away` has printed still have the data of a member. */
+  async function assertKept(output: string, count: number): Promise<void> {
+    const kept = [...output.matchAll(/^(quorate-\d):(.*)$/gm)].slice(-count);
+    assert.equal(kept.length, count, output);
+    for (const [, pod, folder] of kept) await node.pod(pod).exec(`quorate inspect position ${folder}`);
+  }
+
   test('every overlay is valid', async () => {
     for (const overlay of ['base', 'development', 'secret', 'tls']) {
       const options = ['--dry-run=server', '--validate=strict', '--server-side'];
@@ -223,10 +266,10 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     writer.assertContained(items.map((item) => `${item.keyText()}=${item.text()}`));
   });
 
-  test('is restored by the guide', async () => {
+  test('is restored by the guide for older images', async () => {
     await writer.stop();
     const bucket = await writeSmallBackup(plane.directory);
-    const guide = new Guide('docs/operating/restore.md');
+    const guide = new Guide('docs/operating/older-releases.md');
     const [idle, restore, start] = guide.blocks('kubectl patch', 'kubectl exec', 'rollout undo');
     await guide.succeeds(setUp + idle);
     await eventually('the pods are idle', () =>
@@ -252,10 +295,24 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await member.exec('quorate backup verify file:///tmp/bucket');
   });
 
+  test('recovers from a lost majority by the guide, from a pod that is no initial member', async () => {
+    await writer.stop();
+    await client.put('color', 'green');
+    await plane.kubectl('scale', 'statefulset/quorate', '--replicas=4');
+    await members(4);
+    const lose = `for i in 0 1; do kubectl exec quorate-$i -- sh -c 'rm -r /data/*'; done\n`;
+    const choose = steps.choose.replace('$name-2', '$name-3');
+    const output = await whileIdle(lose + steps.compare + choose + steps.recover + steps.copy);
+    assert.match(output, /quorate-1 has no position.*\d{6}\.\d{12} +quorate-3/s);
+    await members(4);
+    assert.equal((await client.get('color'))?.text(), 'green');
+    await assertKept(output, 2);
+  });
+
   test('grows with TLS and with users who must log in', async () => {
     await plane.kubectl('delete', '-k', join(manifests, 'base'));
     await noPodRuns();
-    for (const pod of ['quorate-0', 'quorate-1', 'quorate-2']) await node.loseVolume(pod);
+    for (const ordinal of [0, 1, 2, 3]) await node.loseVolume(`quorate-${ordinal}`);
     const certificates = join(plane.directory, 'certificates');
     const authority = join(plane.directory, 'authority');
     const directory = new CertificateDirectory(certificates);
@@ -389,6 +446,68 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
       assert.deepEqual(await members(3), before);
       const { items } = await client.rangePage({ prefix: '' });
       writer.assertContained(items.map((item) => `${item.keyText()}=${item.text()}`));
+    });
+
+    /** Sets two members back to a state in which `color` is `old`. Only quorate-2 knows that it is `new`. */
+    async function raiseStale(): Promise<void> {
+      await writer.stop();
+      const inTwoPods = (script: string): string =>
+        `for i in 0 1; do kubectl exec quorate-$i -- sh -ec '${script}'; done`;
+      await client.put('color', 'old');
+      await whileIdle(inTwoPods('mkdir /tmp/copy; cp -a /data/* /tmp/copy'));
+      await members(3);
+      await client.put('color', 'new');
+      await node.pod('quorate-2').exec('quorate get color --endpoints https://quorate-2.quorate:2379');
+      {
+        using _real = await node.keepDown('quorate-2');
+        {
+          using _first = await node.keepDown('quorate-0');
+          using _second = await node.keepDown('quorate-1');
+          await follow(inTwoPods('rm -r /data/*; mv /tmp/copy/* /data; rmdir /tmp/copy'));
+        }
+        await eventually('the old copies serve', async () => client.put('branch', 'other'));
+      }
+      await eventually('the alarm is raised', async () => assert(!(await node.pod('quorate-0').isReady())));
+      await eventually('doctor names the member', async () =>
+        assert.match(await follow(`! ${steps.doctor}`), /STALE.*quorate-2/s),
+      );
+    }
+
+    test('keeps the running side of the alarm STALE by the guide', async () => {
+      await raiseStale();
+      const output = await whileIdle('move_away quorate-2');
+      await eventually('the alarm is cleared', async () => follow(steps.disarm));
+      await members(3);
+      assert.equal((await client.get('color'))?.text(), 'old');
+      await assertKept(output, 1);
+    });
+
+    test('keeps the stopped side of the alarm STALE by the guide', async () => {
+      await raiseStale();
+      const output = await whileIdle(steps.choose + steps.recover);
+      await members(3);
+      assert.equal((await client.get('color'))?.text(), 'new');
+      await assertKept(output, 2);
+    });
+
+    test('is restored beside its old data by the guide, and Helm upgrades it afterwards', async () => {
+      await writer.stop();
+      const bucket = await writeSmallBackup(join(plane.directory, 'helm'));
+      const output = await whileIdle(
+        `tar -cC ${bucket}/.. bucket | kubectl exec -i quorate-0 -- tar -xC /tmp
+        ${steps.restore.replace('s3://backups/quorate', 'file:///tmp/bucket')}`,
+      );
+      await members(3);
+      assert.equal((await client.get('color'))?.text(), 'blue');
+      // A field that kubectl owns would be a conflict for any later chart that changes it.
+      const owned = '-o=jsonpath={.metadata.managedFields[*].manager}';
+      assert.doesNotMatch(
+        await plane.kubectl('get', 'statefulset/quorate', '--show-managed-fields', owned),
+        /kubectl/,
+      );
+      await mustUpgrade('--wait --set options.quota-backend-bytes=8Gi');
+      await awaitUpdate();
+      await assertKept(output, 3);
     });
 
     test('stops all pods when the namespace is deleted', async () => {

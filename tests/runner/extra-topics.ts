@@ -49,7 +49,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     sources: [
       'deploy/{helm,kubernetes,monitoring}/**',
       'packages/server/src/lifecycle/{discovery,joining}/**',
-      'docs/operating/{restore,upgrades}.md',
+      'docs/operating/{older-releases,recover-in-pods,upgrades}.md',
       'docs/guides/embedded-deployment.md',
       'tests/deploy/harness/**',
     ],

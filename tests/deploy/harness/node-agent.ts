@@ -78,6 +78,20 @@ export class NodeAgent implements AsyncDisposable {
     return [...this.#running.values()];
   }
 
+  /** Defines `kubectl` in a Bash script, so that `kubectl exec` reaches the pods that run now. No kubelet serves that. */
+  get kubectlWithExec(): string {
+    const quote = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
+    const cases = this.pods.map(
+      (pod) => `'${pod.name} --') ${pod.commandPrefix.map(quote).join(' ')} "\${@:3}";;`,
+    );
+    return `kubectl() {
+      if [ "$1" != exec ]; then command kubectl "$@"; return; fi
+      shift
+      case $1 in -i | -it) shift;; esac
+      case "$1 $2" in ${cases.join('\n')} *) echo "no pod $1" >&2; return 1;; esac
+    }\n`;
+  }
+
   pod(name: string): Pod {
     const found = this.pods.find((pod) => pod.name === name);
     if (found === undefined) throw new Error(`the pod ${name} does not run`);
@@ -165,6 +179,8 @@ export class NodeAgent implements AsyncDisposable {
       const target = { apiVersion: 'v1', kind: 'Node', name: 'this-machine' };
       await this.#request('POST', `${this.#path}/pods/${name}/binding`, { metadata: { name }, target });
     } else if (deletionTimestamp !== undefined) {
+      // The shortest grace period also ends a hook that runs already.
+      if (resource.metadata.deletionGracePeriodSeconds === 1) await pod?.destroy();
       this.#beginStop(resource);
     } else if (pod !== undefined) {
       await this.#report(resource, pod);

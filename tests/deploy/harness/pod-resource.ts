@@ -4,6 +4,7 @@ export type PodResource = {
     readonly name: string;
     readonly namespace: string;
     readonly uid: string;
+    readonly deletionGracePeriodSeconds?: number;
     readonly deletionTimestamp?: string;
   };
   readonly spec: {

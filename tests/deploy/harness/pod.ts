@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { commandFile, endWithTests } from '../../system/harness/command.ts';
 import { type ContainerResource, environmentOf, type PodResource } from './pod-resource.ts';
 
@@ -27,20 +27,23 @@ export type PodOptions = {
 /**
  * Prepares a container as its pod asks for it, and then runs the rest of the arguments: with a read-only root, in which
  * only the mounts can be written, and as a user without rights. `$1` is the root, `$2` the user, and `$3` the group.
- * Lines of the standard input are mounts.
+ * The lines of `$4` are mounts.
  */
 const containerScript = `
 set -e
-root=$1 user=$2 group=$3
-shift 3
+root=$1 user=$2 group=$3 mounts=$4
+shift 4
 mount --make-rprivate /
 mount -t tmpfs none "$root"
 for each in /usr /bin /sbin /lib /lib64 /dev /proc /etc; do
   if [ -L "$each" ]; then cp -P "$each" "$root$each"
   elif [ -d "$each" ]; then mkdir "$root$each"; mount --rbind "$each" "$root$each"; fi
 done
-mkdir "$root/tmp"
-while IFS=' ' read -r from to; do
+mkdir "$root/tmp" "$root/image"
+echo '#!/bin/sh
+exec ${entrypoint.join(' ')} "$@"' > "$root/image/quorate"
+chmod 755 "$root/image/quorate"
+echo "$mounts" | while IFS=' ' read -r from to; do
   if [ -d "$from" ]; then mkdir -p "$root$to"; fi
   mount --bind "$from" "$root$to"
 done
@@ -82,6 +85,24 @@ export class Pod {
   async exec(script: string): Promise<void> {
     const [code] = await once(this.#shell(script), 'exit');
     assert.equal(code, 0, readFileSync(this.options.logFile, 'utf8').slice(-2_000));
+  }
+
+  /** The words that run a program with the mounts and variables of the container. The program follows them. */
+  get commandPrefix(): readonly string[] {
+    const { resource, namespace, mounts, environment } = this.options;
+    const { runAsUser, runAsGroup } = resource.spec.securityContext;
+    const variables = {
+      ...{ PATH: `/image:${dirname(node)}:${process.env['PATH']}`, HOME: '/' },
+      ...imageEnvironment(),
+      ...environment,
+      ...environmentOf(resource, this.container),
+    };
+    return [
+      ...['env', '-i', ...Object.entries(variables).map(([name, value]) => `${name}=${value}`)],
+      ...['ip', 'netns', 'exec', namespace, 'unshare', '--mount', 'sh', '-c', containerScript, 'sh'],
+      ...['/mnt', String(runAsUser), String(runAsGroup)],
+      [{ from: repository, to: '/quorate' }, ...mounts].map(({ from, to }) => `${from} ${to}`).join('\n'),
+    ];
   }
 
   /** Runs the hook `preStop` of a running container. Like a kubelet, it goes on if that fails. */
@@ -146,37 +167,15 @@ export class Pod {
   }
 
   #shell(script: string): ChildProcess {
-    return this.#spawn(['sh', '-c', `quorate() { ${entrypoint.join(' ')} "$@"; }; ${script}`], true);
+    return this.#spawn(['sh', '-c', script], true);
   }
 
   #spawn(command: readonly string[], detached = false): ChildProcess {
-    const { resource, namespace, logFile, mounts, environment } = this.options;
-    const { runAsUser, runAsGroup } = resource.spec.securityContext;
-    const output = openSync(logFile, 'a');
-    const child = spawn(
-      'ip',
-      [
-        ...['netns', 'exec', namespace, 'unshare', '--mount', 'sh', '-c', containerScript, 'sh'],
-        ...['/mnt', String(runAsUser), String(runAsGroup)],
-        ...command,
-      ],
-      {
-        detached,
-        stdio: ['pipe', output, output],
-        env: {
-          ...{ PATH: process.env['PATH'] ?? '', HOME: '/' },
-          ...imageEnvironment(),
-          ...environment,
-          ...environmentOf(resource, this.container),
-        },
-      },
-    );
+    const output = openSync(this.options.logFile, 'a');
+    const [program, ...args] = [...this.commandPrefix, ...command];
+    const child = spawn(program, args, { detached, stdio: ['ignore', output, output] });
     closeSync(output);
     endWithTests(child);
-    // A container that is stopped at once does not read its mounts. Its exit tells that.
-    child.stdin?.on('error', () => child.kill('SIGKILL'));
-    const all = [{ from: repository, to: '/quorate' }, ...mounts];
-    child.stdin?.end(all.map(({ from, to }) => `${from} ${to}\n`).join(''));
     return child;
   }
 }
