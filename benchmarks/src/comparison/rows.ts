@@ -4,6 +4,7 @@ import { measureHotKey, roundTripMs } from './hot-key.ts';
 import { type Load, sendLoad, sendLoadDuring, steadyPuts } from './load.ts';
 import { measureCompaction, measureNewMember, measureRestart, measureSnapshot } from './maintenance.ts';
 import { sendOwnPuts } from './own-client.ts';
+import { fillPageCache } from './page-cache.ts';
 import { latency, type Sample, throughput } from './sample.ts';
 import type { Settings } from './settings.ts';
 
@@ -103,7 +104,7 @@ function largeStore(settings: Omit<Settings, 'only'>): Store {
     // Transactions fill the store with few entries. A new member must still get a snapshot, as after single puts.
     flags: [`--snapshot-count=${settings.snapshotCount}`],
     rows: [
-      loadRow('ranges', 'ranges of 500 keys, 3 clients', ranges, 'range'),
+      { name: 'ranges', title: 'ranges of 500 keys, 3 clients', measure: measureRanges },
       {
         name: 'puts-beside-ranges',
         title: `${settings.rate} puts a second beside these ranges`,
@@ -164,8 +165,18 @@ async function measureOwnClient(deployment: Deployment): Promise<Sample> {
   return throughput(await sendLoad(deployment, { operation: 'put', atLeader: true }));
 }
 
+/**
+ * Some machines drop unused files from the page cache, as while the next system is filled. The first rounds would then
+ * measure the disk, and the later ones the store.
+ */
+async function measureRanges(deployment: Deployment): Promise<Sample> {
+  await fillPageCache(deployment.directory);
+  return throughput(await sendLoad(deployment, ranges), 'range');
+}
+
 /** The ranges are shown too, because a store could favour the puts by starving them. Their CPU time includes the puts'. */
 async function measurePutsBesideRanges(deployment: Deployment): Promise<Sample> {
+  await fillPageCache(deployment.directory);
   const [read, puts] = await sendLoadDuring(deployment, ranges, () =>
     sendLoad(deployment, steadyPuts(deployment)),
   );
