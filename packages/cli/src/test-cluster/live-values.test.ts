@@ -133,3 +133,19 @@ test('a slow loop over latest() gets the present state, and a plain loop every s
   await live.close();
   assert.equal((await waiting).done, true);
 });
+
+test('each of many waiters gets its own revision, also one that has changed other keys', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const live = await cluster.client.liveMap('n/');
+  const first = live.revision;
+  const reached: number[] = [];
+  const [third, ...others] = [3, 1, 2].map((step) =>
+    live.waitForRevision(first + step).then(() => reached.push(step)),
+  );
+  for (const key of ['n/a', 'n/b']) await cluster.client.put(key, '');
+  await Promise.all(others);
+  assert.deepEqual(reached, [1, 2]);
+  await cluster.client.put('other', '');
+  await third;
+  assert.equal(live.revision, first + 3);
+});

@@ -69,8 +69,8 @@ export class PrefixMirror<Value> {
   #quietTicks = 0;
   #failures = 0;
   #loops: Promise<unknown> | null = null;
-  /** Aborted when the revision changes. Null unless somebody waits for that. */
-  #advance: AbortController | null = null;
+  /** For each call of `waitForRevision`, the signal that wakes it, and its revision. */
+  readonly #waiters = new Map<LinkedSignal, number>();
   #nextProgressMs = Number.NEGATIVE_INFINITY;
 
   constructor(client: MirrorClient, caller: Caller, source: Source<Value>, options: LiveOptions) {
@@ -110,14 +110,29 @@ export class PrefixMirror<Value> {
         throw new QuorateError('deadline-exceeded', message, { cause: this.mirror.outage ?? undefined });
       }
       // The revision may have changed other keys, and then no event comes.
-      if (nowMs >= this.#nextProgressMs) {
-        this.#nextProgressMs = nowMs + progressIntervalMs;
-        this.#watch?.requestProgress();
-      }
-      this.#advance ??= new AbortController();
-      using link = new LinkedSignal(this.#advance.signal, this.#call.signal, options.signal);
+      if (nowMs >= this.#nextProgressMs) this.#requestProgress();
+      using link = new LinkedSignal(this.#call.signal, options.signal);
+      this.#waiters.set(link, revision);
       await sender.pauses.wait(Math.min(progressIntervalMs, deadlineMs - nowMs), link.signal);
+      this.#waiters.delete(link);
     }
+  }
+
+  #requestProgress(): void {
+    this.#nextProgressMs = this.#caller.settings.clock.nowMs() + progressIntervalMs;
+    this.#watch?.requestProgress();
+  }
+
+  /** Wakes only the waiters whose revision has come, because each of many writers may wait for its own. */
+  #wakeUpTo(revision: number): void {
+    let isAwaited = false;
+    for (const [link, wanted] of this.#waiters) {
+      // Without a reason, each abort would make an error with a stack.
+      if (wanted <= revision) link.abort(null);
+      else isAwaited = true;
+    }
+    if (isAwaited) this.#requestProgress();
+    else this.#nextProgressMs = Number.NEGATIVE_INFINITY;
   }
 
   get #isActive(): boolean {
@@ -193,11 +208,7 @@ export class PrefixMirror<Value> {
       await this.#caller.settings.clock.shareTurn?.();
     }
     this.#quietTicks = 0;
-    if (this.#advance !== null && revision !== this.mirror.revision) {
-      this.#advance.abort();
-      this.#advance = null;
-      this.#nextProgressMs = Number.NEGATIVE_INFINITY;
-    }
+    if (revision !== this.mirror.revision) this.#wakeUpTo(revision);
     if (changes.length === 0 && this.mirror.outage === null) this.mirror.revision = revision;
     else this.#publish({ revision, changes, outage: null }, bytes);
   }
