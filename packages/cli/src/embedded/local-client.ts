@@ -10,13 +10,17 @@ import {
   type UnaryAttempt,
   type UnaryResult,
 } from '@quorate/client';
-import { kvService, operationsService } from '@quorate/protocol/internal';
+import { OperationMethod, operationsService } from '@quorate/protocol/internal';
 import type { IncomingCall, RunningServer } from '@quorate/server';
 import { CallSignal } from './call-signal.ts';
 import { failureOf, noAnswer } from './local-failure.ts';
 import { LocalStream } from './local-stream.ts';
 import { cutoffs } from './majority-cutoff.ts';
 import type { Trouble } from './member-trouble.ts';
+
+/** So many gets are under way before further ones wait for a batch. A few are quicker alone. */
+const loneGetsMax = 16;
+const defaultTickMs = 100;
 
 /** A member in this process, as its client sees it. */
 export interface LocalMember {
@@ -32,6 +36,7 @@ export class LocalConnection implements Connection, OperationConnection {
   readonly responseMaxBytes = 0;
   /** The client may send one-round-trip writes to the other members, at their client URLs. */
   readonly reachesAllMembers = true;
+  readonly isLocal = true;
   readonly #member: LocalMember;
   readonly #credentials: Credentials;
   /** Identifies this client to the member, whose limits count requests by connection. */
@@ -40,6 +45,10 @@ export class LocalConnection implements Connection, OperationConnection {
   /** The writes that are made in one iteration share an entry of the log. */
   readonly #writes = new Operations(this);
   #writesUnderWay = 0;
+  /** Batches of gets have their own stream, so that they never wait behind writes. */
+  readonly #gets = new Operations(this);
+  /** A batch counts as `loneGetsMax`. */
+  #getsUnderWay = 0;
 
   constructor(member: LocalMember, credentials: Credentials) {
     this.#member = member;
@@ -53,6 +62,11 @@ export class LocalConnection implements Connection, OperationConnection {
   /** The first write does not wait for others. */
   get takesPutMany(): boolean {
     return this.#writesUnderWay > 0;
+  }
+
+  /** The gets of a leader's function go alone, because its cutoff must end all of them and no others. */
+  get takesGetMany(): boolean {
+    return this.#getsUnderWay >= loneGetsMax && cutoffs.getStore() === undefined;
   }
 
   condition(): { readonly member: string; readonly trouble: Trouble | null } {
@@ -72,10 +86,28 @@ export class LocalConnection implements Connection, OperationConnection {
     return cutoffs.getStore()?.limitRequest(request) ?? request;
   }
 
-  async #ask(attempt: UnaryAttempt): Promise<UnaryResult> {
-    const { path, operation } = attempt;
-    // A read needs no entry, and the member confirms all reads of an iteration together, so it is quicker alone.
-    if (operation === null || path === kvService.methods.range.path) return this.askAlone(attempt);
+  #ask(attempt: UnaryAttempt): Promise<UnaryResult> {
+    const { operation } = attempt;
+    if (operation === null) return this.askAlone(attempt);
+    const isGet = operation === OperationMethod.RANGE || operation === OperationMethod.GET_MANY;
+    return isGet ? this.#get(attempt) : this.#write(attempt);
+  }
+
+  async #get(attempt: UnaryAttempt): Promise<UnaryResult> {
+    const isBatch = attempt.operation === OperationMethod.GET_MANY;
+    const count = isBatch ? loneGetsMax : 1;
+    this.#getsUnderWay += count;
+    try {
+      if (!isBatch) return await this.askAlone(attempt);
+      // The member notices a deadline only at its next tick, so it ends a call up to a quarter early. The stream takes off just a tenth.
+      const timeoutMs = attempt.timeoutMs - Math.min(attempt.timeoutMs / 6, defaultTickMs);
+      return await this.#gets.ask({ ...attempt, timeoutMs }, this.#credentials.token);
+    } finally {
+      this.#getsUnderWay -= count;
+    }
+  }
+
+  async #write(attempt: UnaryAttempt): Promise<UnaryResult> {
     this.#writesUnderWay += 1;
     try {
       // The first write does not wait for others. Those that are made meanwhile travel together.

@@ -22,6 +22,8 @@ import { BatchedGet, GetBatch } from './get-batch.ts';
 
 /** With more gets in a batch, client and member would wait for each other. */
 const getsMax = 128;
+/** A member in this thread answers fewer gets more quickly one by one. */
+const localGetsMin = 12;
 /** Half of what a member puts into a response. Gets that do not fit need a second round trip. */
 const responseBytes = 512 * 1024;
 /** By how much each entry lowers the size that the next ones are expected to have. */
@@ -40,6 +42,8 @@ export class GetBatcher {
   #batch: GetBatch | null = null;
   /** Whether this iteration has had its first get, and whether the later ones can travel in a batch. */
   #iteration: 'new' | 'batches' | 'single' = 'new';
+  /** Where the first get of this iteration has gone. */
+  #route: Route | null = null;
   /** When to try a batch again after a server has not known it, by the clock. */
   #retryAtMs = -Infinity;
   /** The size of the largest recent entry. */
@@ -66,8 +70,11 @@ export class GetBatcher {
   }
 
   #add(key: Uint8Array, get: BatchedGet): void {
+    const route = this.#route ?? this.#caller.sender.pick('leader');
+    // Such a get begins no iteration either, because the batch would run in its asynchronous context.
+    if (route.connection.takesGetMany === false) return this.#begin(key, get);
     if (this.#iteration !== 'batches') {
-      if (this.#iteration === 'new') this.#beginIteration();
+      if (this.#iteration === 'new') this.#beginIteration(route);
       return this.#begin(key, get);
     }
     if (this.#batch?.takes(get) === false) this.#send();
@@ -78,12 +85,17 @@ export class GetBatcher {
   }
 
   /** Unless the stream has deferred its message already, the batch joins the first get there, and they share a read index. */
-  #beginIteration(): void {
-    this.#iteration = this.#takesBatch(this.#caller.sender.pick('leader')) ? 'batches' : 'single';
-    defer(this.#caller.settings.clock, () => {
+  #beginIteration(route: Route): void {
+    this.#route = route;
+    this.#iteration = this.#takesBatch(route) ? 'batches' : 'single';
+    const end = (): void => {
       this.#iteration = 'new';
+      this.#route = null;
       this.#send();
-    });
+    };
+    // A member in this thread could commit a later write before the event loop returns here, and the gets would see it.
+    if (route.connection.isLocal) void Promise.resolve().then(end);
+    else defer(this.#caller.settings.clock, end);
   }
 
   /** Ordinary calls know how to wait for a connection and a login. */
@@ -99,7 +111,8 @@ export class GetBatcher {
     if (batch === null) return;
     this.#batch = null;
     const route = this.#caller.sender.pick('leader');
-    if (batch.gets.length > 1 && this.#takesBatch(route)) void this.#attempt(batch, route);
+    const getsMin = route.connection.isLocal ? localGetsMin : 2;
+    if (batch.gets.length >= getsMin && this.#takesBatch(route)) void this.#attempt(batch, route);
     else this.#beginFrom(batch, 0);
   }
 

@@ -37,6 +37,8 @@ export function isBatch(method: OperationMethod): boolean {
 export interface OperationConnection {
   /** The size of the largest response that the client takes. 0 for any size. */
   readonly responseMaxBytes: number;
+  /** @internal The member runs in this thread. */
+  readonly isLocal?: true;
   /** The cluster that a stream would name if it were opened now. */
   readonly clusterId?: bigint;
   /** The timeline of that cluster, if it would name one. */
@@ -89,7 +91,9 @@ export class OperationStream {
 
   ask(attempt: OperationAttempt): Promise<UnaryResult> {
     const { promise, resolve } = Promise.withResolvers<UnaryResult>();
-    const endMs = this.#clock.nowMs() + attempt.timeoutMs;
+    // A member in this thread always answers, and says why gets are late, as it does for a get that goes alone.
+    const isTimedByMember = this.#connection.isLocal && attempt.operation === OperationMethod.GET_MANY;
+    const endMs = isTimedByMember ? Infinity : this.#clock.nowMs() + attempt.timeoutMs;
     const id = this.#waiting.add(new WaitingOperation(attempt, endMs, resolve));
     if (endMs < this.#timerMs) this.#setTimer(endMs);
     this.#enqueue(id, attempt.operation);
