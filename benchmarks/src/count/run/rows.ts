@@ -41,6 +41,8 @@ export const rows: readonly Row[] = [
   { name: 'page', rounds: 10, operationsPerRound: 1, seconds: 1, prepare: page },
   { name: 'event', rounds: 100, operationsPerRound: watchers, seconds: 1, prepare: event },
   { name: 'transact', rounds: 80, operationsPerRound: 1, seconds: 1, needs: 'transact', prepare: transfer },
+  { name: 'embedded-get', rounds: 250, operationsPerRound: 1, seconds: 1, prepare: embeddedGet },
+  { name: 'embedded-gets', rounds: 3, operationsPerRound: manyKeys, seconds: 1, prepare: embeddedGets },
 ];
 
 async function idle({ client }: Cluster): Promise<Workload> {
@@ -63,6 +65,27 @@ async function loneGet({ client }: Cluster): Promise<Workload> {
   return {
     async round(index) {
       keys.checkEntry(index, await client.get(keys.name(index)));
+    },
+    end: () => keys.checkStore(),
+  };
+}
+
+async function embeddedGet({ client, leader }: Cluster): Promise<Workload> {
+  const keys = await Keys.fill(client, 'embedded-get', fewKeys);
+  return {
+    async round(index) {
+      keys.checkEntry(index, await leader.client.get(keys.name(index)));
+    },
+    end: () => keys.checkStore(),
+  };
+}
+
+async function embeddedGets({ client, leader }: Cluster): Promise<Workload> {
+  const keys = await Keys.fill(client, 'embedded-gets', manyKeys);
+  return {
+    async round() {
+      const gets = Array.from({ length: manyKeys }, (_, index) => leader.client.get(keys.name(index)));
+      for (const [index, entry] of (await Promise.all(gets)).entries()) keys.checkEntry(index, entry);
     },
     end: () => keys.checkStore(),
   };
