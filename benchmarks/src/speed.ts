@@ -6,13 +6,16 @@ export type Request = (number: number) => Promise<unknown>;
 /** Requests a second, and the CPU time of this process for one of them in microseconds. */
 export type Speed = { readonly perSecond: number; readonly cpuUs: number };
 
-const roundMs = 2_000;
-
 /**
  * Measures requests of which `inFlight` are always under way. The CPU time is that of this process, and of the process
  * `server` if it is given.
  */
-export async function measureSpeed(request: Request, inFlight: number, server?: number): Promise<Speed> {
+export async function measureSpeed(
+  request: Request,
+  inFlight: number,
+  server?: number,
+  roundMs = 2_000,
+): Promise<Speed> {
   const startMs = performance.now();
   const cpuStartMs = cpuMsOf(server);
   let count = 0;
