@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { openMember, type OpenMemberOptions, type QuorateClient } from 'quorate';
 import { freePorts } from '@quorate/bench';
+import { thisCheckout } from '../comparison/built-quorate.ts';
 
 export const roles = ['alone', 'leader', 'follower'] as const;
 /** What the member in this process is. A leader or a follower has two peers. */
@@ -15,6 +16,7 @@ export type EmbeddedCluster = AsyncDisposable & {
   readonly leader: ChildProcess | null;
 };
 
+const peerProgram = join(thisCheckout, 'benchmarks/src/embedded/peer.ts');
 const startTimeoutMs = 60_000;
 const pollMs = 50;
 
@@ -29,7 +31,7 @@ export async function startEmbedded(directory: string, role: Role): Promise<Embe
   });
   const member = await openMember(optionsOf('e0'));
   const peers = (role === 'alone' ? [] : ['e1', 'e2']).map((name) =>
-    fork(join(import.meta.dirname, 'peer.ts'), [JSON.stringify(optionsOf(name))]),
+    fork(peerProgram, [JSON.stringify(optionsOf(name))]),
   );
   const exits = peers.map((peer) => once(peer, 'exit'));
   const close = async (): Promise<void> => {
