@@ -20,6 +20,15 @@ import { streamRetryMs } from '../transport/operation-stream.ts';
 import type { TransportFailure } from '../transport/transport-failure.ts';
 import { BatchedGet, GetBatch } from './get-batch.ts';
 
+type GetRoute = Route & {
+  readonly connection: Route['connection'] & {
+    /** Present if `unary` can send a GET_MANY. False if the get that is being made must go alone nevertheless. */
+    readonly takesGetMany?: boolean;
+    /** The member runs in this thread. */
+    readonly isLocal?: true;
+  };
+};
+
 /** With more gets in a batch, client and member would wait for each other. */
 const getsMax = 128;
 /** A member in this thread answers fewer gets more quickly one by one. */
@@ -70,7 +79,7 @@ export class GetBatcher {
   }
 
   #add(key: Uint8Array, get: BatchedGet): void {
-    const route = this.#route ?? this.#caller.sender.pick('leader');
+    const route: GetRoute = this.#route ?? this.#caller.sender.pick('leader');
     // Such a get begins no iteration either, because the batch would run in its asynchronous context.
     if (route.connection.takesGetMany === false) return this.#begin(key, get);
     if (this.#iteration !== 'batches') {
@@ -85,7 +94,7 @@ export class GetBatcher {
   }
 
   /** Unless the stream has deferred its message already, the batch joins the first get there, and they share a read index. */
-  #beginIteration(route: Route): void {
+  #beginIteration(route: GetRoute): void {
     this.#route = route;
     this.#iteration = this.#takesBatch(route) ? 'batches' : 'single';
     const end = (): void => {
@@ -110,7 +119,7 @@ export class GetBatcher {
     const batch = this.#batch;
     if (batch === null) return;
     this.#batch = null;
-    const route = this.#caller.sender.pick('leader');
+    const route: GetRoute = this.#caller.sender.pick('leader');
     const getsMin = route.connection.isLocal ? localGetsMin : 2;
     if (batch.gets.length >= getsMin && this.#takesBatch(route)) void this.#attempt(batch, route);
     else this.#beginFrom(batch, 0);

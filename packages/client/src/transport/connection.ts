@@ -104,10 +104,6 @@ export interface Connection {
   readonly isReady: boolean;
   /** Whether `unary` can send a PUT_MANY now, which is an operation and no call. Default false. */
   readonly takesPutMany?: boolean;
-  /** @internal Present if `unary` can send a GET_MANY. False if the get that is being made must go alone nevertheless. */
-  readonly takesGetMany?: boolean;
-  /** @internal The member runs in this thread. */
-  readonly isLocal?: true;
   /** Whether the client may open further connections to the endpoint, and close this one if it is useless. Default false. */
   readonly isReplaceable?: boolean;
   /** Whether each call and stream may reach another member, as behind an HTTP/2 proxy. Default false. */

@@ -37,8 +37,6 @@ export function isBatch(method: OperationMethod): boolean {
 export interface OperationConnection {
   /** The size of the largest response that the client takes. 0 for any size. */
   readonly responseMaxBytes: number;
-  /** @internal The member runs in this thread. */
-  readonly isLocal?: true;
   /** The cluster that a stream would name if it were opened now. */
   readonly clusterId?: bigint;
   /** The timeline of that cluster, if it would name one. */
@@ -54,7 +52,7 @@ export interface OperationConnection {
  * leave together, in as few messages as they fit into.
  */
 export class OperationStream {
-  readonly #connection: OperationConnection;
+  readonly #connection: OperationConnection & { readonly isLocal?: true };
   readonly #clock: Clock;
   /** The token of the user whose requests these are, or null. */
   readonly token: string | null;
