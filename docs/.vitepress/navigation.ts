@@ -14,6 +14,7 @@ const sections: readonly Section[] = [
     text: 'Getting started',
     pages: [
       'README.md',
+      'docs/README.md',
       'docs/getting-started/install.md',
       'docs/getting-started/tour.md',
       'docs/getting-started/concepts.md',

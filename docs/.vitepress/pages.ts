@@ -9,6 +9,8 @@ export const excluded: readonly string[] = ['**/node_modules/**', '**/dist/**', 
 
 /** The Markdown file behind a page, such as `guides/nodejs.md` for `docs/guides/nodejs.md`: the site has every one of the repository. */
 export function pageOf(path: string): string {
+  // The README of the repository is the site's index.md, so that of the manual needs another name.
+  if (path === 'docs/README.md') return 'manual.md';
   const page = path.replace(/^docs\//, '');
   return posix.join(posix.dirname(page), posix.basename(page).replace(/^README\.md$/, 'index.md'));
 }

@@ -195,7 +195,7 @@ export const options = {
     default: 'sqlite',
     summary: 'Stores the data in `sqlite`, `segments`, `lmdb` or `memory`.',
     reason:
-      'No engine loses acknowledged writes, because the log restores them. `sqlite` needs no installation. `segments` only appends, which takes less CPU time, but is new. `lmdb` needs a native package, and its commits wait for the disk. `memory` loads its last snapshot and the log at each start.',
+      'No engine loses acknowledged writes, because the log restores them. `sqlite` needs no installation. `segments` has a checksum for each record and writes fewer bytes, but is new. With it, one damaged record can stop a store that has a single member. `lmdb` needs a native package, and its commits wait for the disk. `memory` loads its last snapshot and the log at each start.',
   }),
   replication: option({
     name: 'replication',
