@@ -240,8 +240,15 @@ test('a job survives the death of its process', async (context) => {
 
 test('the service of the README counts on after the death of its leader', async (context) => {
   const { guide } = await setUp(context, 'README.md');
-  await writeFile('service.mjs', guide.block('client.lead('));
-  const processes = names.map((name) => guide.start(`node --conditions=quorate-source service.mjs ${name}`));
+  const [service, failover, commands] = guide.blocks('// service.mts', '// failover.test.mts', 'node --test');
+  await writeFile('service.mts', service);
+  await writeFile('failover.test.mts', failover);
+  const [start, check] = commands
+    .replaceAll('node ', '$&--conditions=quorate-source ')
+    .replaceAll(/ +#.*/g, '')
+    .split('\n');
+  assert.match(await guide.succeeds(`env -u NODE_TEST_CONTEXT ${check}`), /pass 1\n/);
+  const processes = names.map((name) => guide.start(start.replace(/a$/, name)));
   const numbersOf = ({ output }): number[] =>
     Array.from(output.matchAll(/counts (\d+)/g), ([, number]) => Number(number));
   try {
