@@ -26,12 +26,18 @@ test('the lines have what a program can reach, and nothing private', () => {
     'package.json': JSON.stringify({ name: '@a/b', exports }),
     'tsconfig.base.json': JSON.stringify({ compilerOptions: { strict: true, lib: ['es2024'], types: [] } }),
     'internal.ts': 'export const hidden = 1;',
-    'index.ts': `type Options = { limit?: number };
+    'index.ts': `type Options = {
+        limit?: number;
+        /** @internal */
+        trace?: boolean;
+      };
       class Base { close(): void {} }
       export type Event = { kind: 'put'; key: string } | 'end';
       export const limitMax = 5;
       export class Store extends Base {
         #secret = 1;
+        /** @internal For other packages. */
+        get secret(): number { return this.#secret; }
         async get(key: string, options?: Options): Promise<Event[]> { return []; }
       }`,
     'packages/cli/src/main.ts': `declare function writeJson(output: null, value: unknown): void;

@@ -36,6 +36,7 @@ export default {
   skipErrorChecking: true,
   disableSources: true,
   excludeExternals: true,
+  excludeInternal: true,
   membersWithOwnFile: ['Class', 'Interface'],
   groupOrder: ['Classes', 'Functions', 'Variables', 'Interfaces', '*'],
   hidePageHeader: true,

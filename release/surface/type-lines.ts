@@ -214,10 +214,11 @@ export class TypeLines {
     return '';
   }
 
-  /** Leaves out private members, and those that are inherited from the language or a library. */
+  /** Leaves out private and internal members, and those that are inherited from the language or a library. */
   #isPromised(property: TypeSymbol): boolean {
     const { name, valueDeclaration } = property;
     if (name === 'prototype' || name.includes('#') || !this.#isOurs(property)) return false;
+    if (property.getJsDocTags(this.#checker).some((tag) => tag.name === 'internal')) return false;
     return valueDeclaration?.resolve()?.getText().startsWith('private ') !== true;
   }
 

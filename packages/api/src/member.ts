@@ -1,4 +1,5 @@
 import type { Store } from '@quorate/kv';
+import type { ClusterTablesOwner } from '@quorate/kv/internal';
 import type { ResponseHeader } from '@quorate/protocol';
 import type { FastWrites, Replica } from '@quorate/replica';
 
@@ -22,6 +23,8 @@ export type Member = Pick<
   | 'largestPrefixes'
 > & {
   readonly restoredFrom?: Replica['restoredFrom'];
+  /** @internal */
+  readonly transactionTurns?: Replica['transactionTurns'];
   readonly clusterVersion: Pick<
     Replica['clusterVersion'],
     'current' | 'policy' | 'allows' | 'members' | 'raise'
@@ -51,7 +54,8 @@ export type Member = Pick<
     | 'lease'
     | 'sessions'
   > &
-    Partial<Pick<Store, 'defragment' | 'writtenBytes' | 'versions'>>;
+    Partial<Pick<Store, 'defragment' | 'writtenBytes' | 'versions'>> &
+    ClusterTablesOwner;
 };
 
 /**

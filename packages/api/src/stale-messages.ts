@@ -1,5 +1,5 @@
 import type { Store } from '@quorate/kv';
-import { standingStaleReports } from '@quorate/kv/internal';
+import { type ClusterTablesOwner, standingStaleReports } from '@quorate/kv/internal';
 import { AlarmType } from '@quorate/protocol';
 import { staleMessage } from '@quorate/protocol/internal/findings';
 
@@ -9,7 +9,7 @@ export function isStale(store: Pick<Store, 'alarms'>): boolean {
 }
 
 /** The explanation of each alarm STALE that is raised. */
-export function staleMessages(store: Pick<Store, 'alarms'>): readonly string[] {
+export function staleMessages(store: Pick<Store, 'alarms'> & ClusterTablesOwner): readonly string[] {
   if (!isStale(store)) return [];
   return standingStaleReports(store).map(({ description }) => staleMessage(description));
 }

@@ -7,7 +7,7 @@ import type { Caller } from './calls/caller.ts';
 import { offerReservations } from './calls/reservation.ts';
 import { clientOptions, type QuorateClientOptions, toSettings } from './client-options.ts';
 import { ClientParts } from './client-parts.ts';
-import { reportCallers } from './administration/cluster-report.ts';
+import { getCaller } from './administration/cluster-report.ts';
 import { putExpiring } from './keys/expiring-put.ts';
 import type { WriteOptions } from './keys/held.ts';
 import { deleteIfHeld, putIfHeld } from './keys/held-writes.ts';
@@ -112,7 +112,11 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
     this.authentication = new Authentication(this.#caller);
     this.jobs = new Jobs(this, this.#caller);
     offerReservations(this, this.#caller);
-    reportCallers.set(this, this.#caller);
+  }
+
+  /** @internal For the requests that only the command line makes. */
+  [getCaller](): Caller {
+    return this.#caller;
   }
 
   /** The endpoints, each as `host:port`, or as `https://host:port` if the client uses TLS there. */

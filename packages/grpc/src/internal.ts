@@ -1,2 +1,2 @@
-export { type HttpExchange, httpHandlers } from './server/http-exchange.ts';
+export type { HttpExchange } from './server/http-exchange.ts';
 export { breakOff } from './server/server-call.ts';

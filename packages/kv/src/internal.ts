@@ -33,9 +33,14 @@ export { ChangeSpan } from './watch/change-span.ts';
 export type { EventsNotice, NoticeQueue, QueuedNotice } from './watch/notice-queue.ts';
 export { type EventsFormat, SharedEvents } from './watch/shared-events.ts';
 export { queueOf } from './watch/watch-stream.ts';
-export { emptiedLeaseFinders, emptiedLeaseOf } from './leases/emptied-lease-of.ts';
 export { givesTtl } from './commands/wall-time-commands.ts';
-export { hasStaleReport, lineageOf, logClockOf, standingStaleReports } from './cluster/cluster-tables-of.ts';
+export {
+  type ClusterTablesOwner,
+  hasStaleReport,
+  lineageOf,
+  logClockOf,
+  standingStaleReports,
+} from './cluster/cluster-tables-of.ts';
 export { extendLineage } from './cluster/term-table.ts';
 export { termStartIn } from './commands/command.ts';
 export { type Timestamp, timestampIn, timestampsVersion, withTimestamp } from './commands/timestamp.ts';

@@ -32,3 +32,8 @@ export const defaultStoreOptions: Required<StoreOptions> = {
   checkpoint: defaultCheckpointOptions,
   watch: {},
 };
+
+/** The most slices of a large entry whose records wait while the engine finishes its upkeep. */
+export const waitingSlicesMax = 8;
+/** The factor by which batches may be larger while the engine finishes its upkeep. */
+export const upkeepFactor = 2;

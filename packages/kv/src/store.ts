@@ -3,7 +3,7 @@ import type * as wire from '@quorate/protocol';
 import type { StoreAuth } from './auth/auth-table.ts';
 import { checkAuthor } from './auth/command-rights.ts';
 import type { CommandBody } from './commands/command.ts';
-import type { AnswerReceiver } from './apply/command-answer.ts';
+import { type AnswerReceiver, everyone } from './apply/command-answer.ts';
 import type { IndexCheckpoint } from './index-checkpoint/checkpoint-metadata.ts';
 import { IndexCheckpointer } from './index-checkpoint/index-checkpointer.ts';
 import { Compactor } from './compaction/compactor.ts';
@@ -17,7 +17,7 @@ import { discardUnfinishedEntry } from './apply/unfinished-entry.ts';
 import { HistoryMeter } from './compaction/history-meter.ts';
 import type { MemberAttributes } from './cluster/member-attributes.ts';
 import { KeyIndex } from './index/key-index.ts';
-import { emptiedLeaseFinders } from './leases/emptied-lease-of.ts';
+import type { EmptiedLease } from './leases/emptied-leases.ts';
 import { type Lease, LeaseTable } from './leases/lease-table.ts';
 import { type DigestRange, RecordDigest } from './checksums/record-digest.ts';
 import { restoreIndex } from './index-checkpoint/restore-index.ts';
@@ -35,7 +35,7 @@ import type { StoreSizes } from './store-sizes.ts';
 import { MetadataTables } from './metadata-tables.ts';
 import { StoreSnapshot } from './snapshot/store-snapshot.ts';
 import type { ApplyResult, StoreEntry } from './commands/store-entry.ts';
-import { defaultStoreOptions, type StoreOptions } from './store-options.ts';
+import { defaultStoreOptions, type StoreOptions, upkeepFactor, waitingSlicesMax } from './store-options.ts';
 import {
   decodeState,
   encodeState,
@@ -44,20 +44,12 @@ import {
   type StoreState,
 } from './store-state.ts';
 import { limitOperations } from './apply/validation.ts';
-import { clusterTables } from './cluster/cluster-tables-of.ts';
+import type { ClusterTables } from './cluster/cluster-tables-of.ts';
 import type { StoreVersions } from './cluster/version-table.ts';
 import type { TimeTable } from './time/time-table.ts';
 import { VersionedMap } from './mvcc/versioned-map.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 import type { WatchStream } from './watch/watch-stream.ts';
-
-/** The default: all answers are wanted. */
-const everyone: AnswerReceiver = { awaits: () => true };
-
-/** The most slices of a large entry whose records wait while the engine finishes its upkeep. */
-const waitingSlicesMax = 8;
-/** The factor by which batches may be larger while the engine finishes its upkeep. */
-const upkeepFactor = 2;
 
 /**
  * The replicated state machine: a versioned map of keys with etcd's semantics, leases, alarms and the members'
@@ -116,8 +108,6 @@ export class Store {
       () => ({ sessions: this.#tables.sessions, inUseBytes: this.sizeInUseBytes }),
     );
     this.#watchHub = new WatchHub(this.#options.watch, this.#tables.auth, this.#guard);
-    clusterTables.set(this, this.#tables);
-    emptiedLeaseFinders.set(this, (id) => this.#usableMap().leases.emptied.get(id));
     const { listCacheMaxBytes } = this.#options;
     this.#map = new VersionedMap(engine, new KeyIndex(), new LeaseTable(), initialState, listCacheMaxBytes);
     this.#compactor = new Compactor(this.#map, initialState.removedRevision);
@@ -171,6 +161,11 @@ export class Store {
   /** The error after which the store can only be closed; null if there is none. */
   get fault(): Error | null {
     return this.#guard.failure;
+  }
+
+  /** @internal The tables of alarms, terms and timestamps. */
+  get clusterTables(): ClusterTables {
+    return this.#tables;
   }
 
   /** The index of the last applied log entry; 0 before the first. */
@@ -270,6 +265,11 @@ export class Store {
   lease(id: bigint): Lease | undefined {
     this.#guard.check();
     return this.#map.leases.get(id);
+  }
+
+  /** @internal A wall-clock lease that has lost its last key, and that `lease` and `leases` do not have. It may have expired. */
+  emptiedLease(id: bigint): EmptiedLease | undefined {
+    return this.#usableMap().leases.emptied.get(id);
   }
 
   /** All leases, in the order in which they were granted. Entries may be applied during the iteration. */

@@ -3,7 +3,7 @@ export { LoadShedder } from './load-shedder.ts';
 export { CleanupStack } from './cleanup-stack.ts';
 export { LargestPrefixes } from './integrity/largest-prefixes.ts';
 export { defaultVersionPolicy } from './options/version-policy.ts';
-export { type ChainCheck, chainCheckers } from './shipper/chain-check.ts';
+export type { ChainCheck } from './shipper/chain-check.ts';
 export { Rotation } from './reads/rotation.ts';
 export { defaultRetention, type RetentionPolicy } from './options/history-options.ts';
 export { type Admission, admit } from './membership/admission.ts';
@@ -29,8 +29,5 @@ export {
 } from './identity/history-claim.ts';
 export { type TimelineHandshake, timelineHandshakeOf } from './identity/timeline-handshake.ts';
 export { CallStages, type Stage, type StageSources, type StageTimes } from './timing/call-stages.ts';
-export { logTimes } from './timing/log-times.ts';
 export { LoopStalls } from './timing/loop-stalls.ts';
-export { transactionTurns } from './turns/transaction-turns.ts';
-export { staleAlarms } from './integrity/stale-alarm.ts';
 export type { SimulatedLimits } from './driver/client-requests.ts';

@@ -19,7 +19,7 @@ import { Alarms } from './integrity/alarms.ts';
 import { CorruptionCheck } from './integrity/corruption-check.ts';
 import { LargestPrefixes } from './integrity/largest-prefixes.ts';
 import { QuotaCompaction } from './integrity/quota-compaction.ts';
-import { StaleAlarm, staleAlarms } from './integrity/stale-alarm.ts';
+import { StaleAlarm } from './integrity/stale-alarm.ts';
 import { StateRepair } from './integrity/state-repair.ts';
 import { WallTimeGate } from './leases/wall-time-gate.ts';
 import { ExpiryGate } from './leases/expiry-gate.ts';
@@ -40,15 +40,15 @@ import type { ReadTurns } from './reads/read-turns.ts';
 import { Reports, type ReportSource } from './reports/reports.ts';
 import { PredecessorGate } from './sessions/predecessor-gate.ts';
 import { SessionService } from './sessions/session-service.ts';
-import { chainCheckers } from './shipper/chain-check.ts';
+import type { CheckChain } from './shipper/chain-check.ts';
 import { Shipper } from './shipper/shipper.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
 import { RevisionNotes } from './time/legacy/revision-notes.ts';
 import { Timestamps } from './time/timestamps.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { ExpiryClock } from './time/clock-policies.ts';
-import { LogTimes, logTimes } from './timing/log-times.ts';
-import { TransactionTurns, transactionTurns } from './turns/transaction-turns.ts';
+import { LogTimes } from './timing/log-times.ts';
+import { TransactionTurns } from './turns/transaction-turns.ts';
 import { ClusterVersion } from './version/cluster-version.ts';
 
 /** One member of a cluster. It combines the driver with the features. */
@@ -82,6 +82,9 @@ export class Replica {
   readonly #shipper: Shipper | null;
   readonly #notes: RevisionNotes;
   readonly #snapshots: Snapshots;
+  readonly #logTimes: LogTimes;
+  readonly #staleAlarm: StaleAlarm;
+  readonly #transactionTurns: TransactionTurns;
   readonly #reports = new Reports();
   #closing: Promise<void> | null = null;
 
@@ -133,12 +136,11 @@ export class Replica {
     this.logger = driver.logger;
     this.readTurns = driver.readTurns;
     this.failed = driver.failed;
-    const times = new LogTimes(driver);
-    logTimes.set(this, times);
-    driver.add(times);
+    this.#logTimes = new LogTimes(driver);
+    driver.add(this.#logTimes);
 
     const staleAlarm = new StaleAlarm(driver);
-    staleAlarms.set(this, staleAlarm);
+    this.#staleAlarm = staleAlarm;
     driver.add(staleAlarm);
     const wallClock = new ClusterClock(driver);
     const timestamps = new Timestamps(driver, wallClock);
@@ -183,11 +185,29 @@ export class Replica {
       driver.add(new HistoryRetention(driver, wallClock, revisionTimes, options.retention));
     driver.add(this.clusterVersion);
     driver.add(new PredecessorGate(driver));
-    const turns = new TransactionTurns(driver.clock);
-    transactionTurns.set(this, turns);
-    driver.add(turns);
+    this.#transactionTurns = new TransactionTurns(driver.clock);
+    driver.add(this.#transactionTurns);
     if (this.#shipper !== null) driver.add(this.#shipper);
-    if (this.#shipper !== null) chainCheckers.set(this, this.#shipper);
+  }
+
+  /** @internal When the entries of the log were appended, flushed and committed. */
+  get logTimes(): LogTimes {
+    return this.#logTimes;
+  }
+
+  /** @internal Raises the cluster's alarm STALE. */
+  get staleAlarm(): Pick<StaleAlarm, 'report'> {
+    return this.#staleAlarm;
+  }
+
+  /** @internal The queue of transactions that have failed and will try again. */
+  get transactionTurns(): TransactionTurns {
+    return this.#transactionTurns;
+  }
+
+  /** @internal Checks the chain of the continuous backup. Null if the member has no such backup. */
+  get chainChecker(): { readonly checkChain: CheckChain } | null {
+    return this.#shipper;
   }
 
   /** The member's data directory, which is open while the member runs. */

@@ -14,7 +14,7 @@ import {
 import type { BackupState } from '@quorate/protocol';
 import { logged } from '@quorate/protocol/internal';
 import { type Logger, type Replica, ReplicaError } from '@quorate/replica';
-import { type BootstrapGuard, CleanupStack, staleAlarms } from '@quorate/replica/internal';
+import { type BootstrapGuard, CleanupStack } from '@quorate/replica/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { BcryptThreads } from './authentication/bcrypt-threads.ts';
 import { openTokens } from './authentication/open-tokens.ts';
@@ -147,7 +147,7 @@ async function start(
   parts.defer(async () => replica.close());
   await fileSystem.watch();
   parts.defer(() => bootstrapGuard?.stop());
-  await bootstrapGuard?.watch(replica, staleAlarms.get(replica));
+  await bootstrapGuard?.watch(replica);
   await recordStart(replica, configuration);
   throwIfCancelled(signal);
   const audit = await openAuditLog(configuration, host, parts);

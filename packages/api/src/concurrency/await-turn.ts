@@ -1,6 +1,5 @@
 import { isReadOnlyTransaction } from '@quorate/kv';
 import { operationsService } from '@quorate/protocol';
-import { transactionTurns } from '@quorate/replica/internal';
 import type { WaitingParts } from './waiting-call.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { type Method, unary } from '../method.ts';
@@ -22,7 +21,7 @@ export const awaitTurn: Method<WaitingParts> = unary({
   ) => {
     if (!isReadOnlyTransaction(read))
       throw new ApiError('invalid-argument', 'the transaction of AwaitTurn must only read', 'none');
-    const turns = transactionTurns.get(member);
+    const turns = member.transactionTurns;
     // A member that has applied the transaction's failure need not ask the leader. A reserved place is older than its transaction.
     if (turns?.hasFailed(id) !== true) await member.linearize(context);
     const deadlineMs = Math.min(context.deadlineMs, member.clock.monotonicMs() + waitMs);

@@ -7,7 +7,6 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '@quorate/protocol';
-import { transactionTurns } from '@quorate/replica/internal';
 import { serverStream, unary, type MemberParts, type Method, type UnaryMethod } from '../method.ts';
 import { changesData, readsData, root } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
@@ -96,7 +95,7 @@ async function transact(member: Member, request: TxnRequest, context: CallContex
   if (!isReadOnlyTransaction(request)) {
     member.leases.chooseLeases(request);
     if (request.turn !== undefined) {
-      request.turn.yields = transactionTurns.get(member)?.mustYield(request) ?? false;
+      request.turn.yields = member.transactionTurns?.mustYield(request) ?? false;
       if (member.clusterVersion.current < reservedTurnsVersion) delete request.turn.nextId;
     }
     return completeHeader(member, (await execute(member, { $case: 'txn', txn: request }, context)).txn);

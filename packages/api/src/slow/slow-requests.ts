@@ -1,7 +1,6 @@
-import type { Clock, Logger } from '@quorate/replica';
+import type { Clock, Logger, Replica } from '@quorate/replica';
 import {
   CallStages,
-  logTimes,
   LoopStalls,
   type Stage,
   type StageSources,
@@ -12,8 +11,11 @@ import { RecentRequests, type RequestSummary } from './recent-requests.ts';
 import { SlowLog } from './slow-log.ts';
 
 export type SlowRequestsOptions = {
-  /** The replica itself, not a copy of its members. */
-  readonly member: { readonly clock: Clock };
+  readonly member: {
+    readonly clock: Clock;
+    /** @internal */
+    readonly logTimes?: Replica['logTimes'];
+  };
   readonly logger: Pick<Logger, 'warn'>;
   /** A request that takes longer is slow. More than 0. */
   readonly thresholdMs: number;
@@ -35,9 +37,8 @@ export class SlowRequests {
   #isStopped = false;
 
   constructor({ member, logger, thresholdMs }: SlowRequestsOptions) {
-    const { clock } = member;
+    const { clock, logTimes: log } = member;
     this.thresholdMs = thresholdMs;
-    const log = logTimes.get(member);
     this.#stalls = new LoopStalls(clock, thresholdMs / probesPerThreshold, log?.ticker);
     this.#sources = { clock, log, stalls: this.#stalls };
     this.#log = new SlowLog(clock, logger);

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { browseService, type ListEntry, ListRequest } from '@quorate/protocol/internal';
-import { reportCallers } from '../administration/cluster-report.ts';
+import { type CallerOwner, getCaller } from '../administration/cluster-report.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { jobsPrefix } from './job-records.ts';
 
@@ -22,9 +22,8 @@ const definitionStart = '{"expression":';
  * Finds the jobs in all namespaces that the user may read. There is no list of them, because the user of a namespace may
  * write nowhere else. So a member searches its keys, and sends only those that end like the definition of a job.
  */
-export async function searchJobs(client: object): Promise<JobSearch> {
-  const caller = reportCallers.get(client);
-  if (caller === undefined) throw new TypeError('the client is not from this copy of the package');
+export async function searchJobs(client: CallerOwner): Promise<JobSearch> {
+  const caller = client[getCaller]();
   const all = Uint8Array.of(0);
   const search = { rangeEnd: all, suffix: Buffer.from('/job'), previewBytes: definitionStart.length };
   const jobs: FoundJob[] = [];

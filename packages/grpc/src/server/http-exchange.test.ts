@@ -3,15 +3,14 @@ import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { errorCode, frameFlag, frameType, settingId } from '../http2/protocol.ts';
 import { RawClient } from '../testing/raw-client.ts';
-import { type HttpExchange, httpHandlers } from './http-exchange.ts';
+import type { HttpExchange } from './http-exchange.ts';
 
 const memoryBytes = 256 * 1024;
 
 /** A `POST /` of a client that has no room for any response. */
 async function begin(moreHeaders = ''): Promise<{ client: RawClient; exchange: HttpExchange }> {
   const { promise, resolve } = Promise.withResolvers<HttpExchange>();
-  const client = new RawClient();
-  httpHandlers.set(client.server, resolve);
+  const client = new RawClient({ serveHttp: resolve });
   client.memoryBytes = memoryBytes;
   client.greet(settingId.initialWindowSize, 0);
   client.sendHeaders(1, `838684${moreHeaders}`);

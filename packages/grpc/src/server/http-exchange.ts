@@ -32,12 +32,6 @@ export interface HttpExchange {
   cancel(): void;
 }
 
-/**
- * For a `ServerConnection`, the handler of requests that are not for gRPC. They count as calls. Without a handler they get
- * the status 415. This is not among the connection's options, because those are public.
- */
-export const httpHandlers = new WeakMap<object, (exchange: HttpExchange) => void>();
-
 /** The memory of the objects of an exchange, and of those around a piece of its body. */
 const exchangeBytes = 4 * 1024;
 const pieceBytes = 256;

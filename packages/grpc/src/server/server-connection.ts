@@ -3,7 +3,7 @@ import type { Fields } from '../http2/header-decoder.ts';
 import { type ConnectionUser, Http2Connection, type RequestTaker } from '../http2/http2-connection.ts';
 import type { Http2Stream } from '../http2/http2-stream.ts';
 import { errorCode, Http2Error, settingId } from '../http2/protocol.ts';
-import { httpHandlers, StreamExchange } from './http-exchange.ts';
+import { type HttpExchange, StreamExchange } from './http-exchange.ts';
 import { type MemoryPool, MemoryShare } from './memory-share.ts';
 import { type CallConnection, type CallHandler, noRoom, ServerCall } from './server-call.ts';
 
@@ -21,6 +21,8 @@ export type ServerConnectionOptions = {
   readonly memory: MemoryPool;
   /** A client that is silent for so many sweeps is asked for a sign of life. */
   readonly silentSweepsMax: number;
+  /** @internal Handles the requests that are not for gRPC, which count as calls. Without it they get the status 415. */
+  readonly serveHttp?: ((exchange: HttpExchange) => void) | undefined;
 };
 
 /** So many sweeps later a connection ends whose client has not greeted, or has given no sign of life. */
@@ -95,7 +97,7 @@ export class ServerConnection implements ConnectionUser, RequestTaker, CallConne
       return;
     }
     const call = new ServerCall(this, this.#http2, fields);
-    const serveHttp = call.isGrpc ? undefined : httpHandlers.get(this);
+    const serveHttp = call.isGrpc ? undefined : this.#options.serveHttp;
     if (serveHttp !== undefined) {
       const exchange = new StreamExchange(this.#http2, this.memory, fields);
       this.#http2.accept(exchange.stream, streamId, isLast);

@@ -74,3 +74,6 @@ function buildWithin<Part>(reader: Reader, build: (reader: Reader) => Part): { r
     throw error;
   }
 }
+
+/** The default: all answers are wanted. */
+export const everyone: AnswerReceiver = { awaits: () => true };

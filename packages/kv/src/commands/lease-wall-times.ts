@@ -1,8 +1,7 @@
 import type { Command } from '@quorate/protocol';
 import { type CommandEffects, type KeyWrite, tellEffects } from '@quorate/protocol/internal';
 import { givesTtl } from './wall-time-commands.ts';
-import { emptiedLeaseOf } from '../leases/emptied-lease-of.ts';
-import { emptiedLeasesVersion } from '../leases/emptied-leases.ts';
+import { type EmptiedLease, emptiedLeasesVersion } from '../leases/emptied-leases.ts';
 import type { Lease } from '../leases/lease-table.ts';
 
 type CommandBody = NonNullable<Command['body']>;
@@ -11,6 +10,8 @@ type CommandBody = NonNullable<Command['body']>;
 type ProposerStore = {
   readonly versions: { readonly clusterVersion: number };
   lease(id: bigint): Lease | undefined;
+  /** @internal */
+  emptiedLease(id: bigint): EmptiedLease | undefined;
 };
 
 /** Whether the proposer of a command adds the wall-clock time. */
@@ -48,7 +49,7 @@ class EmptiedLeaseUse implements CommandEffects {
   }
 
   grantLease(id: bigint): void {
-    this.isPossible ||= emptiedLeaseOf(this.#store, id) !== undefined;
+    this.isPossible ||= this.#store.emptiedLease(id) !== undefined;
   }
 
   checkpointLease(id: bigint): void {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { RangeRequest, TxnRequest } from '@quorate/protocol';
-import { emptiedLeaseOf } from './emptied-lease-of.ts';
 import { type CommandBody, encodeCommand } from '../commands/command.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { Store } from '../store.ts';
@@ -254,7 +253,7 @@ describe('a wall-clock lease', () => {
     const copy = Store.open(new MemoryEngine());
     await copy.install(asSource(store.openSnapshot().chunks()), noPause);
     assert.deepEqual(
-      [copy.versions.version4EndRevision, emptiedLeaseOf(copy, 7n), emptiedLeaseOf(copy, 8n)],
+      [copy.versions.version4EndRevision, copy.emptiedLease(7n), copy.emptiedLease(8n)],
       [3, undefined, { ttlSeconds: 60, endDateMs: 61_000 }],
     );
   });

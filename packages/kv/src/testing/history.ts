@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Author, RangeRequest, type TxnRequest } from '@quorate/protocol';
 import fc from 'fast-check';
-import { emptiedLeaseOf } from '../leases/emptied-lease-of.ts';
 import { thisMember } from '../commands/this-member.ts';
 import { encodeCommand } from '../commands/command.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -278,7 +277,7 @@ export class HistoryRun {
       return [id, { ttlSeconds, remainingMs }] as const;
     });
     assert.deepEqual(new Map(leases), this.#model.leases);
-    for (const id of leaseIds) assert.deepEqual(emptiedLeaseOf(this.#store, id), this.#model.emptied.get(id));
+    for (const id of leaseIds) assert.deepEqual(this.#store.emptiedLease(id), this.#model.emptied.get(id));
     const { auth } = this.#store;
     assert.deepEqual(
       [auth.isEnabled, auth.revision],

@@ -7,9 +7,6 @@ import type { Feature } from '../driver/feature.ts';
 import { defaultVersionPolicy } from '../options/version-policy.ts';
 import { ReplicaError } from '../replica-error.ts';
 
-/** For each Replica, how to raise its cluster's alarm STALE. This is no field of the replica, because that class is public. */
-export const staleAlarms = new WeakMap<object, Pick<StaleAlarm, 'report'>>();
-
 /** One for each member and some for backups are enough. The cluster stops for the first. */
 const waitingMax = 16;
 

@@ -1,5 +1,5 @@
 import { type CommandBody, type CommandResponse, type Lease, thisMember } from '@quorate/kv';
-import { wallClockLeasesVersion, emptiedLeaseOf, ownOperationsOf } from '@quorate/kv/internal';
+import { wallClockLeasesVersion, ownOperationsOf } from '@quorate/kv/internal';
 import type { PutRequest, TxnRequest } from '@quorate/protocol';
 import { assert, type Input, type MemberId, type Output, type RaftCore, type Term } from '@quorate/raft';
 import type { Call } from '../call.ts';
@@ -185,7 +185,7 @@ export class LeaseService implements Feature {
     // A large deletion that has begun meanwhile may have taken only some keys of the lease.
     do await this.#driver.linearize(call);
     while (this.#driver.store.isWithinEntry);
-    const lease = this.#driver.store.lease(id) ?? asLease(id, emptiedLeaseOf(this.#driver.store, id));
+    const lease = this.#driver.store.lease(id) ?? asLease(id, this.#driver.store.emptiedLease(id));
     return remainingMs === null || lease === undefined ? null : { lease, remainingMs };
   }
 
@@ -327,7 +327,7 @@ export class LeaseService implements Feature {
       if (ttlSeconds !== null) return ttlSeconds;
       const lease = this.#driver.store.lease(id);
       if (lease === undefined) {
-        const emptied = emptiedLeaseOf(this.#driver.store, id);
+        const emptied = this.#driver.store.emptiedLease(id);
         if (emptied === undefined || remainingOfEmptied(emptied, this.#wallClock) === null) return 0;
         await this.#logWholeTtl(id, emptied.ttlSeconds, term, call);
         isLogged = true;
@@ -346,7 +346,7 @@ export class LeaseService implements Feature {
     if (this.#timekeeper.term !== term) return null;
     const lease = this.#driver.store.lease(id);
     if (lease === undefined) {
-      const emptied = emptiedLeaseOf(this.#driver.store, id);
+      const emptied = this.#driver.store.emptiedLease(id);
       return emptied === undefined ? 0 : isLogged ? emptied.ttlSeconds : null;
     }
     if (this.#timekeeper.hasExpired(lease, nowMs) || !this.#timekeeper.hasWholeTtl(lease)) return null;
@@ -385,7 +385,7 @@ export class LeaseService implements Feature {
     }
     const lease = this.#driver.store.lease(id);
     return lease === undefined
-      ? remainingOfEmptied(emptiedLeaseOf(this.#driver.store, id), this.#wallClock)
+      ? remainingOfEmptied(this.#driver.store.emptiedLease(id), this.#wallClock)
       : Math.max(0, this.#timekeeper.remainingMs(lease, this.#clock.monotonicMs()));
   }
 

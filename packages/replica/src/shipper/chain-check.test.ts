@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BackedUpCluster } from '../testing/backed-up-cluster.ts';
-import { chainCheckers } from './chain-check.ts';
 
 /** A member with three segments of writes, which would not look at its bucket again by itself. */
 async function idleCluster(): Promise<BackedUpCluster> {
@@ -15,8 +14,8 @@ async function idleCluster(): Promise<BackedUpCluster> {
 }
 
 async function check(cluster: BackedUpCluster) {
-  const checker = chainCheckers.get(cluster.member(1));
-  assert(checker !== undefined);
+  const checker = cluster.member(1).chainChecker;
+  assert(checker !== null);
   return cluster.clock.finish(checker.checkChain(new AbortController().signal));
 }
 

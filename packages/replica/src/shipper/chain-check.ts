@@ -14,9 +14,6 @@ export type ChainCheck =
 /** Checks the chain now. Null unless the member writes a chain that it takes for restorable. Rejects with a BucketError. */
 export type CheckChain = (signal: AbortSignal) => Promise<ChainCheck | null>;
 
-/** By `Replica`, whose public type must not have the method. */
-export const chainCheckers = new WeakMap<object, { readonly checkChain: CheckChain }>();
-
 /** After so many segments, or so much time, the check goes back to no earlier snapshot. S3 lists 1,000 names a request. */
 const historyMax = { segments: 10_000, ms: 500 };
 

@@ -13,9 +13,6 @@ export type TimedDriver = {
   readonly applier: { readonly longApplies: Periods };
 };
 
-/** The times of each replica. They are no part of its public type. */
-export const logTimes: WeakMap<object, LogTimes> = new WeakMap();
-
 /**
  * A feature that records when the entries of this member's log were appended, flushed and committed. It works once for
  * each step of the core, not for each request: only a slow request looks up its entry.

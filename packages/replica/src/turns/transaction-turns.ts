@@ -45,9 +45,6 @@ type Cooldown = Blocker & {
   isUsed: boolean;
 };
 
-/** The turns of each replica. They are no part of its public type. */
-export const transactionTurns: WeakMap<object, TransactionTurns> = new WeakMap();
-
 /**
  * The queue of transactions that have failed and will try again (decision 0033). Each member derives it from the entries that it
  * applies, so all have the same order without asking the leader. It is no part of the state: a member that has lost it, or ends

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CommandBody, encodeCommand, MemoryEngine, Store, toKey } from '@quorate/kv';
-import { emptiedLeaseFinders } from '@quorate/kv/internal';
 import { PutRequest } from '@quorate/protocol';
 import type { LeaseRecord } from '../workload/lease-record.ts';
 import { clockErrorMs } from './clock-error.ts';
@@ -87,8 +86,8 @@ test('finds keys and leases that disagree', () => {
       range: (request: Parameters<Store['range']>[0]) => store.range(request),
       lease: (id: bigint) => leases.find((each) => each.id === id),
       leases: () => leases,
+      emptiedLease: () => (isEmptied ? { ttlSeconds: 10, endDateMs: 0 } : undefined),
     };
-    emptiedLeaseFinders.set(wrong, () => (isEmptied ? { ttlSeconds: 10, endDateMs: 0 } : undefined));
     return checkLeaseKeys(wrong)?.property ?? null;
   };
   assert.equal(seen([lease]), null);

@@ -1,11 +1,10 @@
 import { type Store, thisMember, toKey } from '@quorate/kv';
-import { emptiedLeaseOf } from '@quorate/kv/internal';
 import { RangeRequest } from '@quorate/protocol';
 import type { Violation } from '../cluster/run-observer.ts';
 
 /** Checks that keys and leases agree: each key's lease exists, and each lease lists exactly the keys attached to it. */
 export function checkLeaseKeys(
-  store: Pick<Store, 'range' | 'lease' | 'leases' | 'appliedIndex'>,
+  store: Pick<Store, 'range' | 'lease' | 'leases' | 'emptiedLease' | 'appliedIndex'>,
 ): Violation | null {
   const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
   const { kvs } = store.range(RangeRequest.create(everything), thisMember);
@@ -24,7 +23,7 @@ export function checkLeaseKeys(
   let had = 0;
   for (const { id, keys, endDateMs, isShared } of store.leases()) {
     had += keys.size;
-    if (emptiedLeaseOf(store, id) !== undefined) {
+    if (store.emptiedLease(id) !== undefined) {
       return violation(`lease ${id} is also among those that have lost their keys`, store.appliedIndex);
     }
     if (endDateMs !== undefined && isShared !== true && keys.size === 0) {

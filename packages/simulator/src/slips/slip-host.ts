@@ -5,7 +5,6 @@ import {
   type Description,
   runStart,
   sourcesOf,
-  staleAlarms,
   type StartOutcome,
   type StartSettings,
 } from '@quorate/replica/internal';
@@ -259,7 +258,7 @@ export class SlipHost implements AskedHost {
       origin: { initialConfiguration: volume.initialConfiguration, joinedAt: null, joinedPeers: [] },
       release: 'new',
       backupOf: () => this.#backup?.optionsOf(host, life),
-      afterOpening: async (replica) => bootstrapGuard?.watch(replica, staleAlarms.get(replica)),
+      afterOpening: async (replica) => bootstrapGuard?.watch(replica),
       audience: new Audience(this.#watcher.starts(volume, owner, this)),
       ended: (_, { error }) => {
         this.#watcher.stopped(volume, owner, error);

@@ -11,7 +11,6 @@ import {
   targetStateInStore,
 } from '@quorate/client/internal/undo';
 import { EngineError, type Store, thisMember } from '@quorate/kv';
-import { emptiedLeaseOf } from '@quorate/kv/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { CliError, usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
@@ -86,7 +85,7 @@ export class RestoredTargetState implements AsyncDisposable {
 
 /** Its timestamps are the cluster's. A snapshot may be later than the revision, and then lacks the leases that have ended since. */
 function leaseIn(store: Store, revision: number, id: bigint): TargetLease {
-  const lease = store.lease(id) ?? emptiedLeaseOf(store, id);
+  const lease = store.lease(id) ?? store.emptiedLease(id);
   const { clusterVersion, version4EndRevision } = store.versions;
   const mayHaveForgotten = clusterVersion === forgetfulVersion || revision < version4EndRevision;
   if (lease === undefined) return mayHaveForgotten ? 'unknown' : 'ended';

@@ -43,9 +43,9 @@ export type BootstrapGuardOptions = {
   readonly logger: Logger;
 };
 
-type Alarm = { report(report: StaleReport): void };
-
 type Member = {
+  /** @internal */
+  readonly staleAlarm: { report(report: StaleReport): void };
   readonly directory: { readonly identity: Identity };
   readonly store: Store;
   status(): {
@@ -74,7 +74,6 @@ export class BootstrapGuard {
   #note: BootstrapNote | null = null;
   #found: OwnBackup | null = null;
   #member: Member | null = null;
-  #alarm: Alarm | undefined;
 
   constructor(options: BootstrapGuardOptions) {
     const { backup, folder } = options;
@@ -106,10 +105,9 @@ export class BootstrapGuard {
   }
 
   /** Call it when the member is open. It touches only the data directory, and searches in the background until `stop`. */
-  async watch(member: Member, alarm: Alarm | undefined): Promise<void> {
+  async watch(member: Member): Promise<void> {
     const { dataDir, clock, logger } = this.options;
     this.#member = member;
-    this.#alarm = alarm;
     try {
       this.#note = await this.#noteFor(member);
     } catch (error) {
@@ -255,7 +253,7 @@ export class BootstrapGuard {
   #raiseAlarm(member: Member, historyId: bigint, found: OwnBackup): void {
     const own = `history ${historyId.toString(16)} at revision ${member.store.revision}`;
     const description = `it began empty beside the backup of an earlier history, whose data it lacks: ${describeBackup(found)}; the cluster has ${own}. ${compare}. To keep the earlier data, stop all members, and bring back their data directories or restore that backup: see docs/operating/restore.md. To keep this cluster's data, run "quorate alarm disarm"`;
-    this.#alarm?.report({ id: reportIdOf(historyId), memberId: 0n, description });
+    member.staleAlarm.report({ id: reportIdOf(historyId), memberId: 0n, description });
     this.#found = found;
   }
 

@@ -8,7 +8,7 @@ import {
   type ServerCall,
   ServerConnection,
 } from '@quorate/grpc/server';
-import { breakOff, httpHandlers } from '@quorate/grpc/internal';
+import { breakOff } from '@quorate/grpc/internal';
 import { fastWritesService, type JoinedMessages, operationsService } from '@quorate/protocol';
 import type { Clock, Timer } from '@quorate/replica';
 import { carryCertifiedName } from '../../network/tls/certified-name.ts';
@@ -64,8 +64,8 @@ export class GrpcServer implements Front, CallHandler {
       callsMax: connectionCallsMax,
       memory,
       silentSweepsMax: Math.ceil(keepaliveIntervalMs / sweepIntervalMs),
+      serveHttp: http && ((exchange) => http.serve(exchange, socket)),
     });
-    if (http !== undefined) httpHandlers.set(connection, (exchange) => http.serve(exchange, socket));
     carryCertifiedName(socket, connection);
     this.#connections.add(connection);
     void connection.whenClosed.then(() => this.#forget(connection));

@@ -10,7 +10,7 @@ import { createSealer } from '@quorate/backup/internal/node';
 import { MemoryBucket } from '@quorate/backup/testing';
 import { MemoryEngine, Store } from '@quorate/kv';
 import type { Replica } from '@quorate/replica';
-import { type BootstrapGuard, defaultStartLimits, runStart, staleAlarms } from '@quorate/replica/internal';
+import { type BootstrapGuard, defaultStartLimits, runStart } from '@quorate/replica/internal';
 import { ManualClock, silentLogger } from '@quorate/replica/testing';
 import { SnapshotEncoder } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
@@ -111,9 +111,10 @@ function member({ clusterId, members }: ServerConfiguration, identity: object): 
 /** The descriptions of the alarms that a guard raises in a new cluster, until it has found a backup. */
 async function alarmsOf(site: Site, guard: BootstrapGuard, replica: Replica): Promise<readonly string[]> {
   const raised: string[] = [];
-  staleAlarms.set(replica, { isAvailable: true, report: ({ description }) => void raised.push(description) });
+  const staleAlarm: Replica['staleAlarm'] = { report: ({ description }) => void raised.push(description) };
+  Object.assign(replica, { staleAlarm });
   Object.defineProperty(replica.store, 'times', { value: { hasDefaultRetention: true } });
-  await guard.watch(replica, staleAlarms.get(replica));
+  await guard.watch(replica);
   await site.until(() => guard.concerns().length > 0);
   guard.stop();
   return raised;

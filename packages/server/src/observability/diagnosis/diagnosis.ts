@@ -3,7 +3,6 @@ import type { BackupState, diagnostics } from '@quorate/protocol';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import type { MemberAddress } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError } from '@quorate/replica';
-import { chainCheckers } from '@quorate/replica/internal';
 import type { FileSystem } from '@quorate/storage';
 import type { PeerLinks } from '../../network/peer/peer-links.ts';
 import { backupVerdict, type Listing } from './backup-verdict.ts';
@@ -12,7 +11,10 @@ import { probeDisk, unexaminedDisk } from './disk-probe.ts';
 import { explainSilence } from './silent-peer.ts';
 
 export type DiagnosisOptions = {
-  readonly member: Pick<Replica, 'status' | 'callPeer' | 'clock' | 'health'>;
+  readonly member: Pick<Replica, 'status' | 'callPeer' | 'clock' | 'health'> & {
+    /** @internal */
+    readonly chainChecker?: Replica['chainChecker'];
+  };
   readonly version: string;
   readonly fileSystem: FileSystem;
   readonly dataDirectory: string;
@@ -97,7 +99,7 @@ export class Diagnosis {
     const abort = new AbortController();
     this.#listing ??= Promise.all([
       bucket.newestChain(member.status().clusterId, abort.signal),
-      chainCheckers.get(member)?.checkChain(abort.signal) ?? null,
+      member.chainChecker?.checkChain(abort.signal) ?? null,
     ])
       .then(
         ([chain, check]) => ({ chain, check }),
