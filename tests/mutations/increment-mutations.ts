@@ -35,7 +35,7 @@ export const incrementMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/commands/cluster-version.ts`,
-        find: 'own.length > 0',
+        find: 'extensions.length > 0',
         replace: 'false',
       },
     ],

@@ -23,7 +23,7 @@ export type { HistoryMeter } from './compaction/history-meter.ts';
 export { decodeHeader } from './mvcc/record.ts';
 export { SnapshotDecoder } from './snapshot/snapshot-decoder.ts';
 export { decodeState } from './store-state.ts';
-export { ownOperationsOf, ownOperationsVersion } from './commands/own-operations.ts';
+export { extensionOperationsOf, extensionOperationsVersion } from './commands/extension-operations.ts';
 export { marksMax, TimeMarkList } from './time/time-mark-list.ts';
 export { historyStartIn } from './commands/history-start.ts';
 export { readSnapshotHead } from './snapshot/snapshot-head.ts';

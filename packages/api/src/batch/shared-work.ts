@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type CommandBody, type CommandResponse, StoreError } from '@quorate/kv';
-import { ownOperationsVersion } from '@quorate/kv/internal';
+import { extensionOperationsVersion } from '@quorate/kv/internal';
 import type { BatchedWrite, RangeRequest, TxnRequest } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import type { Batch } from '../calls/call-context.ts';
@@ -114,7 +114,8 @@ export class SharedWork implements Batch {
    */
   #mayShare(body: LightWrite, { author }: Call): boolean {
     if (!this.#member.clusterVersion.allows('writeBatch')) return false;
-    if (body.$case === 'txn' && this.#member.clusterVersion.current < ownOperationsVersion) return false;
+    if (body.$case === 'txn' && this.#member.clusterVersion.current < extensionOperationsVersion)
+      return false;
     try {
       this.#member.store.validate(body, author);
       return true;

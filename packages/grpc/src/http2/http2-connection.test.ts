@@ -96,7 +96,7 @@ const violations: readonly (readonly [
   ['half a ping', 6, [frameType.ping, 0, 0, Buffer.alloc(4)]],
   ['a goodbye for a stream', 1, [frameType.goAway, 0, 1, Buffer.alloc(8)]],
   ['half a goodbye', 6, [frameType.goAway, 0, 0, Buffer.alloc(4)]],
-  ['room for nothing', 1, [frameType.windowUpdate, 0, 1, uint32(0)]],
+  ['a WINDOW_UPDATE of 0', 1, [frameType.windowUpdate, 0, 1, uint32(0)]],
   ['half a window update', 6, [frameType.windowUpdate, 0, 1, Buffer.alloc(2)]],
   ['more room than there can be', 3, [frameType.windowUpdate, 0, 0, uint32(2 ** 31 - 1)]],
   [

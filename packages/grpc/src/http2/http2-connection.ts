@@ -36,35 +36,35 @@ import {
 } from './protocol.ts';
 import { StreamTable } from './stream-table.ts';
 
-/** How much of one stream, and of all together, the peer may send before this side has used it. */
+/** The receive windows of each stream and of the connection. */
 const streamWindowBytes = 256 * 1024;
 const connectionWindowBytes = 1024 * 1024;
 
-/** A request that its client gives up costs a server as much as so many idle frames (CVE-2023-44487, "rapid reset"). */
+/** A request that its client resets counts as this many idle frames (CVE-2023-44487, "rapid reset"). */
 const resetCost = 4;
 
-/** Whom a connection is for: the client's or the server's side of it. */
+/** Receives the events of a connection. The gRPC client and server implement it. */
 export interface ConnectionUser {
-  /** The peer has said what it allows. The first time this is its greeting. */
+  /** A SETTINGS frame has arrived. The first one completes the peer's connection preface. */
   settingsReceived(): void;
-  /** The peer takes no new streams, and has not looked at those after `lastStreamId`. */
+  /** A GOAWAY frame has arrived: the peer accepts no new streams, and has not processed those after `lastStreamId`. */
   peerLeaves(lastStreamId: number): void;
-  /** A stream is over, for whatever reason, so that another may take its place. */
+  /** A stream has closed, and no longer counts towards the limit of concurrent streams. */
   streamClosed(stream: Http2Stream): void;
-  /** The network takes data again. */
+  /** The socket's write buffer has drained. */
   drained(): void;
-  /** Nothing is left of the connection. Its streams have been told. */
+  /** The connection has closed, and its open streams have failed. */
   closed(): void;
 }
 
-/** Takes the requests that a client sends. */
-export interface RequestTaker {
-  /** A stream begins with these headers. It is `accept`ed, or `refuse`d. */
+/** Handles the requests that a client sends. */
+export interface RequestHandler {
+  /** The client has opened a stream with these headers. The handler must call `accept` or `refuse`. */
   takeRequest(streamId: number, fields: Fields, isLast: boolean): void;
 }
 
-/** Headers whose last part has not come yet. */
-type HeadersBegun = {
+/** A header block that awaits CONTINUATION frames. */
+type PartialHeaderBlock = {
   readonly streamId: number;
   readonly isLast: boolean;
   readonly parts: Buffer[];
@@ -72,17 +72,17 @@ type HeadersBegun = {
 };
 
 /**
- * A connection of HTTP/2 (RFC 9113), as both sides have it: frames, header compression, flow control, settings and
+ * An HTTP/2 connection (RFC 9113), for both client and server: frames, header compression, flow control, settings and
  * pings. Streams are opened by clients only; servers push nothing.
  *
- * A peer that breaks the protocol, or a limit, is told why, and the connection ends. Hardly a mistake ends a single
- * stream: a peer could make many, and each would leave a request that is under way for nobody (CVE-2025-8671).
+ * A violation of the protocol or of a limit is a connection error: the peer gets GOAWAY with the error code. Stream errors are
+ * avoided, because a peer could cause many, and each would leave an orphaned request running (CVE-2025-8671).
  */
 export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> {
   readonly #duplex: Duplex;
   readonly #user: ConnectionUser;
   /** Null on the client's side. */
-  readonly #requests: RequestTaker | null;
+  readonly #requests: RequestHandler | null;
   readonly #reader = new FrameReader(this);
   readonly #writer: FrameWriter;
   readonly #headerRules: HeaderRules;
@@ -91,23 +91,23 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
   readonly #window = new ReceiveWindow(connectionWindowBytes);
   readonly #allowance = new FrameAllowance();
   readonly #streams = new StreamTable();
-  /** What the client has not sent yet of what it must say first. */
+  /** The part of the client's connection preface that has not arrived yet. */
   #prefaceLeft: string;
   #hasSettings = false;
   #frameCount = 0;
-  #headersBegun: HeadersBegun | null = null;
+  #partialHeaders: PartialHeaderBlock | null = null;
   #pingAnswered: (() => void) | null = null;
   #error: Error | null = null;
-  /** How many streams the peer takes at a time. */
+  /** The peer's SETTINGS_MAX_CONCURRENT_STREAMS. */
   streamsMax = Number.POSITIVE_INFINITY;
   /** See `settingId.isOrigin`. */
   isPeerOrigin = false;
 
-  /** Greets the peer, with `settings` of its own. `requests` is who takes them; null on the client's side. */
+  /** Sends the connection preface, which includes `settings`. `requests` is null on the client's side. */
   constructor(
     duplex: Duplex,
     user: ConnectionUser,
-    requests: RequestTaker | null,
+    requests: RequestHandler | null,
     settings: readonly (readonly [id: number, value: number])[],
   ) {
     this.#duplex = duplex;
@@ -147,17 +147,17 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     return this.#duplex.destroyed;
   }
 
-  /** The peer has said what it allows. */
-  get isGreeted(): boolean {
+  /** Whether the peer's first SETTINGS frame has arrived. */
+  get hasPeerSettings(): boolean {
     return this.#hasSettings;
   }
 
-  /** How many frames have come. */
+  /** The number of frames received. */
   get frameCount(): number {
     return this.#frameCount;
   }
 
-  /** The network takes no more for now. */
+  /** Whether the socket's write buffer is full. */
   get isFull(): boolean {
     return this.#writer.isFull;
   }
@@ -167,7 +167,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     return this.#streams.open;
   }
 
-  /** A stream that is not open yet. What is sent on it waits until it is. */
+  /** Creates an idle stream. Its data is queued until it is opened. */
   newStream(user: StreamUser): Http2Stream {
     return {
       user,
@@ -194,7 +194,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     this.#sender.open(stream);
   }
 
-  /** Takes the request that has just come. The stream's user is told of what follows its headers. */
+  /** Accepts the request that has just arrived. The stream's user receives its data and trailers. */
   accept(stream: Http2Stream, id: number, isReceived: boolean): void {
     stream.id = id;
     stream.hasHeaders = true;
@@ -203,13 +203,13 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     this.#sender.open(stream);
   }
 
-  /** Says that nothing was done with the request that has just come. */
+  /** Resets the request that has just arrived with REFUSED_STREAM, so the client may retry it. */
   refuse(streamId: number): void {
     this.#writer.resetStream(streamId, errorCode.refusedStream);
     this.#streams.abandon(streamId);
   }
 
-  /** Sends the headers of an answer. If they are the last, there is no more to it. */
+  /** Sends the headers of a response. `isLast` sets END_STREAM. */
   respond(stream: Http2Stream, fields: FieldList, isLast: boolean): void {
     if (this.#writer.isOverfull) {
       this.#end(unreadAnswers());
@@ -221,7 +221,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     this.streamSent(stream);
   }
 
-  /** Sends a message as soon as there is room for it. */
+  /** Sends a message as soon as flow control allows it. */
   send(stream: Http2Stream, message: Uint8Array, isCompressed: boolean): void {
     this.#sender.send(stream, message, isCompressed, false);
   }
@@ -237,23 +237,23 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     this.#sender.send(stream, message, isCompressed, true);
   }
 
-  /** Sends messages with their heads, one behind the other. Do not change them afterwards. */
+  /** Sends consecutive messages that already have their length prefixes. Do not change them afterwards. */
   sendData(stream: Http2Stream, data: Uint8Array): void {
     this.#sender.sendData(stream, data, false);
   }
 
-  /** Sends the only data of an answer that is not for gRPC. */
+  /** Sends the whole body of a response that is not for gRPC. */
   sendPlain(stream: Http2Stream, data: Uint8Array): void {
     this.#sender.sendData(stream, data, true);
   }
 
-  /** Says that nothing follows what was sent, but `trailers`, which only servers have. */
+  /** Half-closes the stream after its queued data. Only servers send `trailers`. */
   end(stream: Http2Stream, trailers: FieldList | null): void {
     stream.trailers = trailers;
     this.#sender.end(stream);
   }
 
-  /** Resolves when nothing waits to be sent on a stream, or when it is over. One at a time. */
+  /** Resolves when a stream has no queued data, or is closed. Only one caller may wait at a time. */
   async sent(stream: Http2Stream): Promise<void> {
     if (stream.unsentBytes === 0 || !this.#streams.open.has(stream.id)) return;
     await new Promise<void>((resolve) => {
@@ -261,7 +261,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     });
   }
 
-  /** The stream's user has room for as much again as it got in so many bytes. */
+  /** Returns consumed bytes to the stream's receive window, and sends WINDOW_UPDATE if one is due. */
   use(stream: Http2Stream, bytes: number): void {
     const granted = stream.receiveWindow.use(bytes);
     if (granted > 0 && !stream.isReceived && this.#streams.open.has(stream.id)) {
@@ -269,7 +269,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     }
   }
 
-  /** Gives a stream up, whatever it has sent or received. Its user is not told. */
+  /** Closes a stream, with RST_STREAM if it is open. Its user is not notified. */
   reset(stream: Http2Stream, code: ErrorCode): void {
     if (this.#streams.open.has(stream.id)) {
       this.#writer.resetStream(stream.id, code);
@@ -278,7 +278,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     this.#remove(stream);
   }
 
-  /** Ends all streams after this one, because the peer has not looked at them. */
+  /** Fails the streams after `lastStreamId`, which the peer has not processed. */
   dropAfter(lastStreamId: number): void {
     for (const stream of this.#streams.open.values()) {
       if (stream.id <= lastStreamId) continue;
@@ -287,12 +287,12 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     }
   }
 
-  /** Says that this side looks at no streams after those that there have been. */
-  sayGoodbye(): void {
+  /** Begins a graceful shutdown: tells the peer that no further streams will be processed. */
+  sendGoAway(): void {
     this.#writer.goAway(this.#streams.lastId, errorCode.noError);
   }
 
-  /** Resolves when the peer answers; never if the connection ends first. One at a time. */
+  /** Sends PING. Resolves when the peer acknowledges it, and never if the connection ends first. One at a time. */
   ping(): Promise<void> {
     this.#writer.ping(Buffer.alloc(8), false);
     return new Promise((resolve) => {
@@ -300,7 +300,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     });
   }
 
-  /** Ends the connection when what was written has left. */
+  /** Flushes the written frames, and then ends the connection. */
   finish(): void {
     this.#writer.flush();
     this.#duplex.end();
@@ -317,8 +317,8 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     if (!this.#hasSettings && (type !== frameType.settings || (flags & frameFlag.ack) !== 0)) {
       throw notHttp2();
     }
-    if (this.#headersBegun !== null && type !== frameType.continuation) {
-      throw protocolError('headers are interrupted by another frame');
+    if (this.#partialHeaders !== null && type !== frameType.continuation) {
+      throw protocolError('a header block is interrupted by a frame other than CONTINUATION');
     }
     switch (type) {
       case frameType.data:
@@ -352,22 +352,22 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
         this.#takeWindowUpdate(frame);
         break;
       case frameType.pushPromise:
-        throw protocolError('the peer pushes, which it was not allowed');
+        throw protocolError('the peer sent PUSH_PROMISE, but server push is disabled');
     }
     this.#allowance.spend(1, this.#sender.frameCount);
   }
 
-  /** Everything was sent on a stream. A server that has answered needs no more of the request. */
+  /** END_STREAM was sent. A server that has responded needs no more of the request. */
   streamSent(stream: Http2Stream): void {
     if (stream.isReceived) this.#remove(stream);
     else if (this.#requests !== null) this.reset(stream, errorCode.noError);
-    // No other answer could share the system call, so this one does not wait for the next iteration of the event loop.
+    // No other response could share the system call, so this one does not wait for the next iteration of the event loop.
     if (this.#requests !== null && this.#streams.open.size === 0) this.#writer.flushPromptly();
   }
 
   #takeData({ streamId, flags, payload }: Frame): void {
-    // Data that nobody wants any more takes room, too. What waits in a stream must not keep the others waiting, so it
-    // is the stream's window alone that slows a peer down.
+    // DATA of a closed stream also counts against the connection's window. That window is replenished at once, so that a
+    // slow stream does not block the others. Only the stream's window applies backpressure.
     this.#window.receive(payload.length);
     const granted = this.#window.use(payload.length);
     if (granted > 0) this.#writer.windowUpdate(0, granted);
@@ -378,7 +378,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
       return;
     }
     if (stream.isReceived) throw streamClosed();
-    if (!stream.hasHeaders) throw protocolError('data comes before headers');
+    if (!stream.hasHeaders) throw protocolError('the peer sent DATA before HEADERS');
     stream.receiveWindow.receive(payload.length);
     const data = withoutPadding(payload, flags);
     if (data.length < payload.length) this.use(stream, payload.length - data.length);
@@ -395,25 +395,29 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     const block = hasPriority ? rest.subarray(5) : rest;
     const isLast = (flags & frameFlag.endStream) !== 0;
     if ((flags & frameFlag.endHeaders) !== 0) this.#finishHeaders(streamId, block, isLast);
-    else this.#headersBegun = { streamId, isLast, parts: [Buffer.from(block)], bytes: block.length };
+    else this.#partialHeaders = { streamId, isLast, parts: [Buffer.from(block)], bytes: block.length };
   }
 
   #continueHeaders({ streamId, flags, payload }: Frame): void {
-    const begun = this.#headersBegun;
-    if (begun?.streamId !== streamId) throw protocolError('a continuation of no headers');
-    begun.parts.push(Buffer.from(payload));
-    begun.bytes += payload.length;
+    const partial = this.#partialHeaders;
+    if (partial?.streamId !== streamId)
+      throw protocolError('the peer sent CONTINUATION without an unfinished header block');
+    partial.parts.push(Buffer.from(payload));
+    partial.bytes += payload.length;
     const isEnd = (flags & frameFlag.endHeaders) !== 0;
-    if (begun.bytes > this.#headerRules.listMaxBytes || (payload.length === 0 && !isEnd)) {
-      throw new Http2Error(errorCode.enhanceYourCalm, 'the headers come in too many parts');
+    if (partial.bytes > this.#headerRules.listMaxBytes || (payload.length === 0 && !isEnd)) {
+      throw new Http2Error(
+        errorCode.enhanceYourCalm,
+        'a header block is too large, or has an empty CONTINUATION frame',
+      );
     }
     if (!isEnd) return;
-    this.#headersBegun = null;
-    this.#finishHeaders(streamId, Buffer.concat(begun.parts), begun.isLast);
+    this.#partialHeaders = null;
+    this.#finishHeaders(streamId, Buffer.concat(partial.parts), partial.isLast);
   }
 
   #finishHeaders(streamId: number, block: Buffer, isLast: boolean): void {
-    // It is decoded even if nobody wants it any more: it may change the table.
+    // The block is decoded even if its stream is closed, because it may change HPACK's dynamic table.
     const fields = this.#decoder.decode(block);
     this.#allowance.earn();
     const stream = this.#streams.open.get(streamId);
@@ -439,10 +443,10 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     const { streamId, payload } = frame;
     checkFrame(frame, 4, 'stream');
     const stream = this.#streams.open.get(streamId);
-    // Whoever gives up a request that was refused at its beginning has not waited for the answer either.
+    // The reset of a refused request is a rapid reset too: the client has not waited for the response.
     const isUnanswered = this.#streams.forget(streamId) || stream !== undefined;
-    const isGivenUp = this.#requests !== null && isUnanswered;
-    this.#allowance.spend(isGivenUp ? resetCost : 1, this.#sender.frameCount);
+    const isRapidReset = this.#requests !== null && isUnanswered;
+    this.#allowance.spend(isRapidReset ? resetCost : 1, this.#sender.frameCount);
     if (stream !== undefined) this.#fail(stream, { kind: 'reset', code: payload.readUInt32BE(0) });
     else this.#streams.checkOpened(streamId);
   }
@@ -453,7 +457,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     checkFrame(frame, isAck ? 0 : null, 'connection');
     if (isAck) return;
     if (payload.length % 6 !== 0) throw sizeError();
-    // The peer learns first that its settings hold, and then gets what they allow.
+    // The acknowledgement must precede the frames that the new settings allow.
     this.#writer.settingsAck();
     for (let at = 0; at < payload.length; at += 6) {
       this.#applySetting(payload.readUInt16BE(at), payload.readUInt32BE(at + 2));
@@ -468,7 +472,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
         this.#writer.resizeHeaderTable(value);
         return;
       case settingId.enablePush:
-        if (value > 1) throw protocolError('the setting of pushes is neither 0 nor 1');
+        if (value > 1) throw protocolError('SETTINGS_ENABLE_PUSH is neither 0 nor 1');
         return;
       case settingId.maxConcurrentStreams:
         this.streamsMax = value;
@@ -478,18 +482,18 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
         return;
       case settingId.initialWindowSize:
         if (value > uint31Max)
-          throw new Http2Error(errorCode.flowControlError, 'the peer sets too large a window');
+          throw new Http2Error(errorCode.flowControlError, 'SETTINGS_INITIAL_WINDOW_SIZE is above 2^31 - 1');
         this.#sender.resizeStreams(value, this.#streams.open.values());
         return;
       case settingId.maxFrameSize:
-        // This side sends no frame that is longer than what every peer must take.
+        // This side sends no frame above the default maximum, so it only validates the value.
         if (value < payloadMaxBytes || value >= 2 ** 24)
-          throw protocolError('the peer sets an impossible frame size');
+          throw protocolError('SETTINGS_MAX_FRAME_SIZE is out of range');
     }
   }
 
   #takeGoAway({ streamId, payload }: Frame): void {
-    if (streamId !== 0) throw protocolError('a frame for the connection names a stream');
+    if (streamId !== 0) throw protocolError('the peer sent GOAWAY with a stream id other than 0');
     if (payload.length < 8) throw sizeError();
     const code = payload.readUInt32BE(4);
     if (code !== errorCode.noError)
@@ -501,7 +505,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     const { streamId, payload } = frame;
     checkFrame(frame, 4, 'any');
     const bytes = payload.readUInt32BE(0) & uint31Max;
-    if (bytes === 0) throw protocolError('the peer gives room for nothing');
+    if (bytes === 0) throw protocolError('the peer sent WINDOW_UPDATE with an increment of 0');
     if (streamId === 0) {
       this.#sender.grow(bytes);
       return;
@@ -510,7 +514,7 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     if (stream === undefined) {
       this.#streams.checkOpened(streamId);
     } else if (stream.sendWindowBytes + bytes > uint31Max) {
-      // The only mistake that must end a stream alone (RFC 9113, section 6.9.1). It costs as much as giving up.
+      // Only this violation must be a stream error (RFC 9113, section 6.9.1). It costs as much as a reset.
       this.#allowance.spend(resetCost, this.#sender.frameCount);
       this.reset(stream, errorCode.flowControlError);
       stream.user.streamFailed({ kind: 'reset', code: errorCode.flowControlError });
@@ -546,11 +550,11 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
     return chunk.subarray(bytes);
   }
 
-  /** Tells the peer what is wrong, and hangs up. */
+  /** Handles a connection error: sends GOAWAY with its code, and closes the socket. */
   #end(error: Http2Error): void {
-    // What is wrong with its first bytes explains nothing if they are no frame at all.
+    // An error before the first SETTINGS frame means that the peer does not speak HTTP/2.
     this.#error ??= this.#hasSettings ? error : notHttp2();
-    // A client has processed no stream of its peer. A server names the last that it has looked at: others are repeated.
+    // A client has processed no stream of its peer. A server names the last that it has processed, so later ones can be retried.
     this.#writer.goAway(this.#requests === null ? 0 : this.#streams.lastId, error.code);
     this.#writer.flush();
     this.#duplex.destroy();

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import type { Fields } from '../http2/header-decoder.ts';
-import { type ConnectionUser, Http2Connection, type RequestTaker } from '../http2/http2-connection.ts';
+import { type ConnectionUser, Http2Connection, type RequestHandler } from '../http2/http2-connection.ts';
 import type { Http2Stream } from '../http2/http2-stream.ts';
 import { errorCode, Http2Error, settingId } from '../http2/protocol.ts';
 import { type HttpExchange, StreamExchange } from './http-exchange.ts';
@@ -29,7 +29,7 @@ export type ServerConnectionOptions = {
 const answerSweepsMax = 2;
 
 /** The server's end of a connection to a gRPC client, over any duplex stream. */
-export class ServerConnection implements ConnectionUser, RequestTaker, CallConnection {
+export class ServerConnection implements ConnectionUser, RequestHandler, CallConnection {
   readonly remoteAddress: string | undefined;
   readonly memory: MemoryShare;
   readonly messageMaxBytes: number;
@@ -66,7 +66,7 @@ export class ServerConnection implements ConnectionUser, RequestTaker, CallConne
   leave(): void {
     if (this.#isLeaving) return;
     this.#isLeaving = true;
-    this.#http2.sayGoodbye();
+    this.#http2.sendGoAway();
     this.#finishIfDone();
   }
 
@@ -78,12 +78,12 @@ export class ServerConnection implements ConnectionUser, RequestTaker, CallConne
     for (const { user } of this.#http2.streams.values()) {
       if (user instanceof ServerCall || user instanceof StreamExchange) user.sweep();
     }
-    const { frameCount, isGreeted } = this.#http2;
+    const { frameCount, hasPeerSettings } = this.#http2;
     this.#silentSweeps = frameCount === this.#frameCount ? this.#silentSweeps + 1 : 0;
     this.#frameCount = frameCount;
-    const allowedSweeps = isGreeted ? this.#options.silentSweepsMax : 0;
+    const allowedSweeps = hasPeerSettings ? this.#options.silentSweepsMax : 0;
     if (this.#silentSweeps >= allowedSweeps + answerSweepsMax) this.#http2.destroy();
-    else if (isGreeted && this.#silentSweeps === allowedSweeps) void this.#http2.ping();
+    else if (hasPeerSettings && this.#silentSweeps === allowedSweeps) void this.#http2.ping();
   }
 
   takeRequest(streamId: number, fields: Fields, isLast: boolean): void {

@@ -10,7 +10,7 @@ import { responseHeader } from '../response-header.ts';
 import { readAtOnce, type SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
-import { putOf } from '../commands/own-operations.ts';
+import { putOf } from '../commands/extension-operations.ts';
 import { checkPut, checkPutTo, executeDeleteRange, executePut } from './write.ts';
 
 /**

@@ -8,7 +8,7 @@ import {
 } from '@quorate/protocol';
 import { validateAlarm } from '../cluster/alarm-table.ts';
 import type { CommandBody } from '../commands/command.ts';
-import { type OwnOperation, putOf } from '../commands/own-operations.ts';
+import { type ExtensionOperation, putOf } from '../commands/extension-operations.ts';
 import { checkDuplicateKeys } from './duplicate-keys.ts';
 import { leaseTtlMaxSeconds } from '../leases/lease-table.ts';
 import { StoreError } from '../store-error.ts';
@@ -215,7 +215,7 @@ function validatePut(request: PutRequest): void {
 }
 
 /** The proposing member chooses the id, and raises the TTL to the minimum. */
-function validateNewLease({ ttl, lease }: OwnOperation): void {
+function validateNewLease({ ttl, lease }: ExtensionOperation): void {
   validateTtl(ttl);
   if (ttl <= 0 || lease === 0n) throw new StoreError('lease-not-found');
 }

@@ -8,7 +8,11 @@ import {
 } from '@quorate/protocol';
 import { bcryptCostOf, bcryptVersion } from './bcrypt-format.ts';
 import { wallClockLeasesVersion } from './wall-time-commands.ts';
-import { type OwnOperation, ownOperationsOf, ownOperationsVersion } from './own-operations.ts';
+import {
+  type ExtensionOperation,
+  extensionOperationsOf,
+  extensionOperationsVersion,
+} from './extension-operations.ts';
 import { thisMember } from './this-member.ts';
 
 type CommandBody = NonNullable<Command['body']>;
@@ -81,14 +85,14 @@ export function versionOfCommand(body: CommandBody, { session, author, dateMs }:
   if (body.$case === 'alarm' && body.alarm.alarm === AlarmType.STALE) return versionOfKind.reportStale;
   const transactions = transactionsOf(body);
   if (transactions.some(({ turn }) => turn?.nextId !== undefined)) return reservedTurnsVersion;
-  const own = ownOperationsOf(body);
-  if (namesPredecessors(body, session) || own.some(keepsValue)) return checkedOrderVersion;
+  const extensions = extensionOperationsOf(body);
+  if (namesPredecessors(body, session) || extensions.some(keepsValue)) return checkedOrderVersion;
   if (transactions.some(hasTurnOrCount)) return turnsVersion;
   const isForKeys = body.$case === 'leaseGrant' && body.leaseGrant.forKeys !== undefined;
   if (dateMs !== undefined || isForKeys) return wallClockLeasesVersion;
   const hasSession = session !== undefined && session !== null;
   const hasUser = author !== undefined && author !== null && author !== thisMember;
-  if (own.length > 0) return ownOperationsVersion;
+  if (extensions.length > 0) return extensionOperationsVersion;
   if (body.$case === 'raiseVersion' && body.raiseVersion.historyStart !== undefined) return historyIdVersion;
   if (body.$case === 'raiseVersion' && body.raiseVersion.hasDefaultRetention === true)
     return versionOfKind.markTimes;
@@ -118,7 +122,7 @@ function hasTurnOrCount({ turn, compare, success, failure }: TxnRequest): boolea
   return success.some(isNested) || failure.some(isNested);
 }
 
-function keepsValue(operation: OwnOperation): boolean {
+function keepsValue(operation: ExtensionOperation): boolean {
   return !('by' in operation) && operation.ignoreValue !== undefined;
 }
 

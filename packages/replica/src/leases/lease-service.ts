@@ -1,5 +1,5 @@
 import { type CommandBody, type CommandResponse, type Lease, thisMember } from '@quorate/kv';
-import { wallClockLeasesVersion, ownOperationsOf } from '@quorate/kv/internal';
+import { wallClockLeasesVersion, extensionOperationsOf } from '@quorate/kv/internal';
 import type { PutRequest, TxnRequest } from '@quorate/protocol';
 import { assert, type Input, type MemberId, type Output, type RaftCore, type Term } from '@quorate/raft';
 import type { Call } from '../call.ts';
@@ -129,7 +129,7 @@ export class LeaseService implements Feature {
 
   /** Sets the id and the allowed TTL of each lease that a transaction may grant. Call it before proposing one. */
   chooseLeases(txn: TxnRequest): void {
-    for (const operation of ownOperationsOf({ $case: 'txn', txn })) {
+    for (const operation of extensionOperationsOf({ $case: 'txn', txn })) {
       if ('by' in operation && operation.ttl <= 0) continue;
       operation.lease = this.#chosenId(0n);
       // The minimum leaves time for renewals. Nobody renews a counter, and a longer window would lower a rate limit.
@@ -228,7 +228,7 @@ export class LeaseService implements Feature {
         if (response?.$case === 'leaseGrant') this.#timekeeper.granted(response.leaseGrant.ID, nowMs);
         if (response?.$case === 'putWithTtl') this.#timekeeper.granted(response.lease, nowMs, 'put');
         // The timekeeper skips the leases that were not granted.
-        for (const { ttl, lease } of ownOperationsOf(command.body)) {
+        for (const { ttl, lease } of extensionOperationsOf(command.body)) {
           if (ttl > 0) this.#timekeeper.granted(lease, nowMs, 'put');
         }
         for (const id of revivedLeases ?? noLeases) this.#timekeeper.revived(id, nowMs);

@@ -11,7 +11,7 @@ import {
   withUnknownOutcome,
 } from '@quorate/api/internal';
 import { type KeyRange, type SlicedRead, StoreError, toBytes, toKeyRange } from '@quorate/kv';
-import { ownOperationsVersion } from '@quorate/kv/internal';
+import { extensionOperationsVersion } from '@quorate/kv/internal';
 import {
   Compare,
   Compare_CompareResult as Comparison,
@@ -168,7 +168,7 @@ export class ItemStore {
 
   /** Returns the content before the increment, or null if the item must be compared and swapped. */
   async #increment(key: string, deltas: readonly bigint[], call: IncomingCall): Promise<Item | null> {
-    if (this.#options.member.clusterVersion.current < ownOperationsVersion) return null;
+    if (this.#options.member.clusterVersion.current < extensionOperationsVersion) return null;
     const found = await this.read(key, call);
     const before = await incrementItem(this.#keyOf(key), found, deltas, async (request) =>
       this.#call(txn, request, call),

@@ -1,17 +1,17 @@
 import type { Command, IncrementRequest, PutRequest, PutWithTtlRequest, TxnRequest } from '@quorate/protocol';
 
-/** An operation of a transaction that etcd does not have. With a positive `ttl` it may grant `lease`. */
-export type OwnOperation = IncrementRequest | PutWithTtlRequest;
+/** An operation of a transaction that extends etcd's API. With a positive `ttl` it may grant `lease`. */
+export type ExtensionOperation = IncrementRequest | PutWithTtlRequest;
 
-/** The cluster version from which on a transaction may have them. */
-export const ownOperationsVersion = 3;
+/** The first cluster version that allows extension operations. */
+export const extensionOperationsVersion = 3;
 
-const none: readonly OwnOperation[] = [];
+const none: readonly ExtensionOperation[] = [];
 
-/** Those of a command, in both lists of its transactions and of nested ones. */
-export function ownOperationsOf(body: Command['body']): readonly OwnOperation[] {
+/** The extension operations of a command, from both branches of its transactions, including nested ones. */
+export function extensionOperationsOf(body: Command['body']): readonly ExtensionOperation[] {
   if (body?.$case !== 'txn' && body?.$case !== 'writeBatch') return none;
-  const found: OwnOperation[] = [];
+  const found: ExtensionOperation[] = [];
   if (body.$case === 'txn') collect(body.txn, found);
   else {
     for (const { operation } of body.writeBatch.writes) {
@@ -26,7 +26,7 @@ export function putOf({ key, value, lease, prevKv, ignoreValue = false }: PutWit
   return { key, value, lease, prevKv, ignoreValue, ignoreLease: false };
 }
 
-function collect({ success, failure }: TxnRequest, found: OwnOperation[]): void {
+function collect({ success, failure }: TxnRequest, found: ExtensionOperation[]): void {
   for (const operations of [success, failure]) {
     for (const { request } of operations) {
       if (request?.$case === 'requestIncrement') found.push(request.requestIncrement);
