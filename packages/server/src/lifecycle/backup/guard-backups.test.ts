@@ -105,7 +105,8 @@ class Site {
 function member({ clusterId, members }: ServerConfiguration, identity: object): Replica {
   const status = { clusterId, historyId: 0xbn, configuration: bootstrapConfiguration(members) };
   const store = Store.open(new MemoryEngine());
-  return { status: () => status, directory: { identity }, store } as unknown as Replica;
+  const staleAlarm = { report: () => {} };
+  return { status: () => status, directory: { identity }, store, staleAlarm } as unknown as Replica;
 }
 
 /** The descriptions of the alarms that a guard raises in a new cluster, until it has found a backup. */
