@@ -230,6 +230,8 @@ test('a hedge, a retry and a change of endpoint are events of the call that has 
   await using hedging = new QuorateClient(options);
   cluster.member(0).always = { kind: 'hang' };
   await within('late', () => hedging.get('a'));
+  const { attributes } = exporter.getFinishedSpans()[0] ?? assert.fail();
+  assert.equal([attributes['server.address'], attributes['server.port']].join(':'), endpoints[1]);
   assert.deepEqual(takeSpans(), ['late > get hedge']);
 });
 
@@ -348,6 +350,30 @@ test('the span of a transaction has the number of its runs', () =>
       ],
     );
   }));
+
+test('spans have the server, also in a batch, the code of a failure and the label of a transaction', async () => {
+  await using directory = await TemporaryDirectory.create();
+  const [port] = await freePorts(1);
+  const endpoints = `http://127.0.0.1:${port}`;
+  await using member = await openMember({ dataDir: directory.path, listenClientUrls: [endpoints] });
+  await member.ready;
+  await using client = new QuorateClient({ endpoints, timeoutMs: 600_000 });
+  exporter.reset();
+  await client.transact((tx) => tx.put('a', '1'), { label: 'checkout' });
+  await assert.rejects(client.put('a', '2', { ifRevision: 0 }));
+  await Promise.all(['a', 'b', 'c'].flatMap((key) => [client.put(key, '1'), client.get(key)]));
+  await member.client.put('a', '1');
+  const names = ['server.address', 'server.port', 'db.response.status_code', 'quorate.transaction.label'];
+  assert.deepEqual(
+    exporter.getFinishedSpans().map(({ attributes }) => names.flatMap((name) => attributes[name] ?? [])),
+    [
+      ['127.0.0.1', port, 'checkout'],
+      ['127.0.0.1', port, 'conflict'],
+      ...Array.from({ length: 6 }, () => ['127.0.0.1', port]),
+      [],
+    ],
+  );
+});
 
 test('tracing that was started twice makes one span, and none after its stop', (t) =>
   withTestCluster({ members: 1, seed: 1 }, async ({ client }) => {

@@ -42,9 +42,14 @@ function finish(call: TracedCall): void {
   if (span === undefined) return;
   spans.delete(call);
   if (call.runs !== undefined) span.setAttribute('quorate.transaction.runs', call.runs);
+  if (call.label !== undefined) span.setAttribute('quorate.transaction.label', call.label);
+  // An IPv6 address loses its brackets.
+  const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(call.endpoint ?? '') ?? [];
+  if (host !== undefined) span.setAttributes({ 'server.address': host, 'server.port': Number(port) });
   if (call.error !== undefined) {
     const { name, code, outcome, message } = call.error;
     span.setAttributes({ 'error.type': code ?? name, 'quorate.outcome': outcome });
+    if (code !== null) span.setAttribute('db.response.status_code', code);
     span.setStatus({ code: SpanStatusCode.ERROR, message });
   }
   span.end();

@@ -160,6 +160,8 @@ export const clientOptions = new OptionNames<QuorateClientOptions>(
     notes: {
       prefix: namespaceNote,
       namespace: namespaceNote,
+      clusterSecret:
+        'Only members take the secret. Run `quorate certs create --client NAME --cluster-secret-file FILE`, and give its files as tls: { ca, cert, key }.',
       tls: 'It is an object: { ca, cert, key }.',
       user: 'It is an object: { name, password }.',
       retry: 'It is an object: { retriesMax, baseMs, maxMs }.',

@@ -63,6 +63,7 @@ export {
   type PutIfMissingOptions,
   type PutOptions,
   type PutResult,
+  type RevisionOptions,
   type TransactionParts,
 } from './keys/operation.ts';
 export { networkConnector } from './calls/network-connector.ts';

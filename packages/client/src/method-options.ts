@@ -13,6 +13,8 @@ import {
   type PutIfMissingOptions,
   type PutOptions,
   putNames,
+  revisionAdvice,
+  type RevisionOptions,
 } from './keys/operation.ts';
 import { type NameList, type OptionAdvice, OptionNames } from './options/option-names.ts';
 import type { LeadOptions } from './coordination/candidacy.ts';
@@ -59,8 +61,9 @@ const lockAdvice = {
 /** The options of the methods of `QuorateClient` that take more than those of every call. */
 export const optionsOf = {
   transact: new OptionNames<TransactOptions>(
-    { attemptsMax: true, ...writeNames },
+    { attemptsMax: true, label: true, ...writeNames },
     {
+      added: ['label'],
       spellings: {
         attemptsMax: ['retries', 'maxRetries', 'maxAttempts'],
         held: ['if', 'guard', 'lock', 'leadership', 'condition', 'conditions'],
@@ -93,9 +96,9 @@ export const optionsOf = {
     },
   ),
   getMany: new OptionNames<ManyOptions & ReadOptions>({ ...readNames, ...callNames, chunked: true }),
-  put: new OptionNames<PutOptions & ExpiringPutOptions & WriteOptions>(
-    { ttlSeconds: true, ...putNames, ...writeNames },
-    { spellings: { previous: ['GET'] }, instead: insteadOfCondition },
+  put: new OptionNames<PutOptions & ExpiringPutOptions & RevisionOptions & WriteOptions>(
+    { ttlSeconds: true, ...putNames, ifRevision: true, ...writeNames },
+    { spellings: { previous: ['GET'] }, instead: insteadOfCondition, ...revisionAdvice },
   ),
   putIfMissing: new OptionNames<PutIfMissingOptions>({ ttlSeconds: true, lease: true, ...writeNames }),
   expire: new OptionNames<WriteOptions>(writeNames, {
@@ -123,7 +126,10 @@ export const optionsOf = {
     },
   ),
   remove: new OptionNames<WriteOptions>(writeNames, insteadOfPrefix),
-  delete: new OptionNames<DeleteOptions & WriteOptions>({ previous: true, ...writeNames }, insteadOfPrefix),
+  delete: new OptionNames<DeleteOptions & RevisionOptions & WriteOptions>(
+    { previous: true, ifRevision: true, ...writeNames },
+    { ...insteadOfPrefix, ...revisionAdvice },
+  ),
   deleteRange: new OptionNames<DeleteOptions & WriteOptions>({ previous: true, ...writeNames }),
   watch: new OptionNames<WatchOptions>(
     {

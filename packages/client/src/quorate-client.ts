@@ -10,7 +10,7 @@ import { ClientParts } from './client-parts.ts';
 import { getCaller } from './administration/cluster-report.ts';
 import { putExpiring } from './keys/expiring-put.ts';
 import type { WriteOptions } from './keys/held.ts';
-import { deleteIfHeld, putIfHeld } from './keys/held-writes.ts';
+import { deleteConditionally, putConditionally } from './keys/conditional-writes.ts';
 import { increment } from './keys/increment.ts';
 import {
   committerOf,
@@ -46,6 +46,7 @@ import {
   type PutIfMissingOptions,
   type PutOptions,
   type PutResult,
+  type RevisionOptions,
   toDeleteRequest,
   toPutRequest,
 } from './keys/operation.ts';
@@ -151,12 +152,13 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   put(
     key: Bytes,
     value: Bytes,
-    options: PutOptions & ExpiringPutOptions & WriteOptions = {},
+    options: PutOptions & ExpiringPutOptions & RevisionOptions & WriteOptions = {},
   ): Promise<PutResult> {
     // Not async: see `Caller.callFor`.
     try {
       optionsOf.put.check('put', options, arguments[3]);
-      if (options.held) return putIfHeld(this.#caller, key, value, options, options);
+      if (options.held || (options.ifRevision ?? null) !== null)
+        return putConditionally(this.#caller, key, value, options, options);
       if (isGiven(options.ttlSeconds))
         return putExpiring(this.#caller, key, value, options.ttlSeconds, options);
       return this.#parts.puts.put(toPutRequest(key, value, options), options);
@@ -173,7 +175,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
     // Not async: see `Caller.callFor`.
     try {
       optionsOf.set.check('set', options, arguments[3]);
-      if (options.held) return putIfHeld(this.#caller, key, value, {}, options).then(() => undefined);
+      if (options.held) return putConditionally(this.#caller, key, value, {}, options).then(() => undefined);
       return this.#parts.fastWriter.write({ $case: 'put', put: toPutRequest(key, value, {}) }, options);
     } catch (error) {
       return rejected(error);
@@ -211,14 +213,17 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   async remove(key: Bytes, options: WriteOptions = {}): Promise<void> {
     optionsOf.remove.check('remove', options, arguments[2]);
     const deleteRange = toDeleteRequest({ key }, {});
-    if (options.held) await deleteIfHeld(this.#caller, deleteRange, options);
+    if (options.held) await deleteConditionally(this.#caller, deleteRange, options);
     else await this.#parts.fastWriter.write({ $case: 'deleteRange', deleteRange }, options);
   }
 
   /** Deletes a key. `deleted` is 0 if it does not exist. */
-  async delete(key: Bytes, options: DeleteOptions & WriteOptions = {}): Promise<DeleteResult> {
+  async delete(
+    key: Bytes,
+    options: DeleteOptions & RevisionOptions & WriteOptions = {},
+  ): Promise<DeleteResult> {
     optionsOf.delete.check('delete', options, arguments[2]);
-    return deleteKeys(this.#caller, { key }, options);
+    return deleteKeys(this.#caller, { key }, options, options.ifRevision);
   }
 
   /** Deletes every key of a range, at one revision. */

@@ -39,7 +39,7 @@ export const errorCodes = {
   },
   conflict: {
     meaning:
-      'Others changed the keys during every attempt of an update or a transaction, or its function changed them through the client. Nothing was committed.',
+      'Others changed the keys during every attempt of an update or a transaction, or its function changed them through the client, or a key did not have the revision in `ifRevision`. Nothing was committed.',
     hint: 'Try again, raise attemptsMax, or spread the data over more keys. For a counter, use increment.',
   },
   'not-a-number': {

@@ -18,11 +18,16 @@ type Writes = Readonly<Record<string, readonly Write[]>>;
 
 const entries = (count: number) => Array.from({ length: count }, (_, n) => [`many/${n}`, 'v'] as const);
 
+const revisionOf = async (client: QuorateClient) => (await client.get('n'))?.modRevision ?? 0;
+
 /** Each finds the keys `n`, with a number and a lease, and `text`. Some are refused. */
 // biome-ignore format: a table
 const clientWrites: Writes = {
   put: [
     (c, o) => c.put('n', '2', o),
+    (c, o) => c.put('n', '2', { ...o, ifRevision: 0 }),
+    (c, o) => c.put('new', '2', { ...o, ifRevision: 0, lease: 7n }),
+    async (c, o) => c.put('n', '2', { ...o, ifRevision: await revisionOf(c), previous: true, ttlSeconds: 600 }),
     (c, o) => c.put('n', '2', { ...o, previous: true, keepLease: true }),
     (c, o) => c.put('n', '2', { ...o, previous: true, ttlSeconds: 600 }),
     (c, o, lease) => c.put('new', '2', { ...o, lease }),
@@ -43,7 +48,12 @@ const clientWrites: Writes = {
     (c, o) => c.increment('text', 2, o),
   ],
   remove: [(c, o) => c.remove('n', o)],
-  delete: [(c, o) => c.delete('n', { ...o, previous: true }), (c, o) => c.delete('new', o)],
+  delete: [
+    (c, o) => c.delete('n', { ...o, previous: true }),
+    (c, o) => c.delete('new', o),
+    (c, o) => c.delete('n', { ...o, ifRevision: 1 }),
+    async (c, o) => c.delete('n', { ...o, ifRevision: await revisionOf(c), previous: true }),
+  ],
   deleteRange: [(c, o) => c.deleteRange({ prefix: '' }, { ...o, previous: true })],
   putMany: [(c, o, lease) => c.putMany(entries(128), { ...o, lease }), (c, o) => c.putMany(entries(129), { ...o, chunked: true })],
   transact: [
@@ -64,8 +74,15 @@ const clientWrites: Writes = {
 
 const viewWrites: Writes = {
   put: [(c, o) => c.values('').put('n', 2, o), (c, o) => c.values('').put('n', 2, { ...o, ttlSeconds: 600 })],
+  putIfMissing: [
+    (c, o) => c.values('').putIfMissing('n', 2, o),
+    (c, o) => c.values('').putIfMissing('new', 2, o),
+  ],
   delete: [(c, o) => c.values('').delete('n', o)],
-  update: [(c, o) => c.values<number>('').update('n', (n = 0) => n + 1, o)],
+  update: [
+    (c, o) => c.values<number>('').update('n', (n = 0) => n + 1, o),
+    (c, o) => c.values('').update('n', () => 2, { ...o, ttlSeconds: 600 }),
+  ],
 };
 
 /** They read, administer, or keep keys of their own, whose leases say who owns them. */
@@ -74,7 +91,7 @@ const otherClientMethods = `
   grantLease createLease renewLease revokeLease leaseStatus leases lock tryLock campaign lead leader observe register schedule
   members addMember removeMember updateMember promoteMember moveLeader status diagnose release health alarms clearAlarm
   clusterVersion raiseClusterVersion hashKv revisionTimes snapshot`;
-const otherViewMethods = 'get in list watch live liveMap';
+const otherViewMethods = 'get getEntry getMany in list watch live liveMap';
 
 function methodsOf(owner: object): string[] {
   return Object.entries(Object.getOwnPropertyDescriptors(Object.getPrototypeOf(owner)))

@@ -18,7 +18,8 @@ import { type TransportFailure, unsent } from '../transport/transport-failure.ts
 import { WriteOrder } from '../sessions/write-order.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { WriteWindow } from './write-window.ts';
-import { EndpointTrail } from '../diagnostics/request-events.ts';
+import { start } from '../diagnostics/call-context.ts';
+import { EndpointTrail, traceEndpoint } from '../diagnostics/request-events.ts';
 
 /** How an attempt at an endpoint has ended, and the token that it had. */
 export type EndedAttempt = { readonly route: Route; readonly token: string | null } & (
@@ -117,6 +118,7 @@ export class Sender implements LegSender {
    */
   send(request: Sendable, route: Route): Promise<Delivery> {
     this.#trail.note(request, route);
+    if (start.hasSubscribers) traceEndpoint(request, route);
     if (request instanceof PreparedCall) {
       request.named = this.cluster.current;
       if (request.readIn !== undefined && areDifferent(request.readIn, request.named))

@@ -10,7 +10,7 @@ export type TracedError = {
   readonly message: string;
 };
 
-/** The message of the tracing channel `quorate:call`. All events of a call have the same object. It has no arguments and no result. */
+/** The message of the tracing channel `quorate:call`. All events of a call have the same object. It has no keys, values or results. */
 export type TracedCall = {
   /** Such as `put`, `values.update` or `transaction.commit`. */
   readonly method: string;
@@ -18,11 +18,18 @@ export type TracedCall = {
   error?: TracedError;
   /** How often the function of `transact` or `values.update` has begun to run. Set at its first run. */
   runs?: number;
+  /** The option `label` of `transact`. */
+  label?: string;
+  /**
+   * The `host:port` that has answered the call's latest request, or at which it was tried last. It is set only while the event
+   * `start` has a subscriber, and neither for a write that goes to all voters nor by an embedded member's own client.
+   */
+  endpoint?: string;
 };
 
 /** The message of the channel `quorate:retry`: an attempt has failed, and another one follows. */
 export type RetryMessage = {
-  /** The calls that the request serves. Empty for background work. */
+  /** The calls that the request serves. Empty for background work, and while `quorate:call` has no subscriber. */
   readonly calls: readonly TracedCall[];
   /** Where the attempt has failed. Null if it went to all voters. */
   readonly endpoint: string | null;

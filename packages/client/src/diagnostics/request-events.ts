@@ -1,4 +1,4 @@
-/** Publishes what happens to requests on their way. Each function returns at once if its channel has no subscriber. */
+/** Publishes what happens to requests on their way. It makes no message for a channel without a subscriber. */
 import { type Channel, channel } from 'node:diagnostics_channel';
 import type { QuorateError } from '../quorate-error.ts';
 import {
@@ -47,6 +47,16 @@ export function publishRetryAtLeader(request: TracedRequest): void {
 
 export function publishHedge(request: TracedRequest, from: RequestTarget, to: RequestTarget): void {
   publishMove(hedges, request, from, to);
+}
+
+/** Tells the calls of a request where it is. Every request comes here, so the caller first checks `start.hasSubscribers`. */
+export function traceEndpoint(
+  request: TracedRequest,
+  at: RequestTarget & { readonly connection: object },
+): void {
+  // The endpoint of a member in this thread is only a placeholder.
+  if ('isLocal' in at.connection) return;
+  for (const call of request.tracedCalls()) call.endpoint = at.endpoint.address;
 }
 
 /** Notices when a client's requests take another connection than before. */

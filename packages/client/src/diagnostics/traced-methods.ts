@@ -97,6 +97,8 @@ function published(method: string, plain: Method): Method {
   return function (...values) {
     const call = new OpenCall(method);
     if (workIndex !== undefined) values[workIndex] = countingRuns(call.call, values[workIndex]);
+    const label = method === 'transact' && (values[1] as { readonly label?: unknown } | undefined)?.label;
+    if (typeof label === 'string') call.call.label = label;
     return start.runStores(call.call, () => {
       try {
         const result = during(call, () => plain.apply(this, values));

@@ -11,8 +11,8 @@ import { discardSpare } from './hedged-methods.ts';
 import type { Sendable } from './sendable.ts';
 import { Delivery, Leg, LegList, Race } from './race.ts';
 import type { WriteOrder } from '../sessions/write-order.ts';
-import { inBackground } from '../diagnostics/call-context.ts';
-import { publishHedge } from '../diagnostics/request-events.ts';
+import { inBackground, start } from '../diagnostics/call-context.ts';
+import { publishHedge, traceEndpoint } from '../diagnostics/request-events.ts';
 
 /** What the hedger needs of the sender. */
 export interface LegSender {
@@ -113,6 +113,7 @@ export class Hedger {
   #finish({ race, route, token, sentTick }: Leg, result: UnaryResult, isAnswer: boolean): void {
     race.isOver = true;
     const hasOpenCopy = (race.hasUnknownOutcome || race.legs.length > 0) && race.request.kind !== 'read';
+    if (start.hasSubscribers) traceEndpoint(race.request, route);
     race.resolve(new Delivery(route, token, result, hasOpenCopy));
     if (!isAnswer) return;
     // A proxy without health checks gives every third call to a hung member, so copies that help there are free.

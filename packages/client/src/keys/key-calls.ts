@@ -5,7 +5,7 @@ import type { Caller } from '../calls/caller.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { missing } from './compare.ts';
 import { toWriteOptions, type WriteOptions } from './held.ts';
-import { deleteIfHeld } from './held-writes.ts';
+import { deleteConditionally } from './conditional-writes.ts';
 import { putMany, type PutManyOptions } from './many.ts';
 import type { KeyRange } from './key-range.ts';
 import {
@@ -20,6 +20,7 @@ import {
 import { type PageOptions, type RangePage, toRangePage, toRangeRequest } from './read-options.ts';
 import { Transaction, type TransactionResult } from './transaction.ts';
 import { keyOf } from '../diagnostics/error-subjects.ts';
+import { isGiven } from '../options/option-names.ts';
 import { withSubject } from '../quorate-error.ts';
 import type { KeyValue } from './key-value.ts';
 import { type RangeOptions, type ReadPage, readPages } from './range-pages.ts';
@@ -52,14 +53,15 @@ export function readRange(
   return readPages(read, range, options);
 }
 
-/** Deletes a range with one request. */
+/** Deletes a range with one request. `ifRevision` is for a range of one key. */
 export function deleteKeys(
   caller: Caller,
   range: KeyRange,
   options: DeleteOptions & WriteOptions,
+  ifRevision?: number,
 ): Promise<DeleteResult> {
   const request = toDeleteRequest(range, options);
-  if (options.held) return deleteIfHeld(caller, request, options);
+  if (options.held || isGiven(ifRevision)) return deleteConditionally(caller, request, options, ifRevision);
   const method = kvService.methods.deleteRange;
   return caller.callFor({ method, request, kind: 'session-write', to: 'leader' }, options, toDeleteResult);
 }

@@ -15,7 +15,7 @@ import type { Comparison } from './compare.ts';
 import { lacksResult, type WriteOptions } from './held.ts';
 import { checkRangeCall, insteadOfPrefix, type KeyRange, toWireRange } from './key-range.ts';
 import { KeyValue } from './key-value.ts';
-import { isGiven, type NameList, OptionNames } from '../options/option-names.ts';
+import { isGiven, type NameList, type OptionAdvice, OptionNames } from '../options/option-names.ts';
 import {
   pageAdvice,
   pageNames,
@@ -47,6 +47,20 @@ export type ExpiringPutOptions = {
   readonly ttlSeconds?: number;
 };
 
+/** The condition of `put` and `delete`. */
+export type RevisionOptions = {
+  /**
+   * Write only if this is the revision of the key's last change, its `modRevision`. 0 means that the key must not exist.
+   * Otherwise nothing is written, and the call rejects with `conflict`. The user needs read permission too. Default: no condition.
+   */
+  readonly ifRevision?: number;
+};
+
+export const revisionAdvice = {
+  added: ['ifRevision'],
+  notes: { revision: 'To write only if the key still has a revision, give ifRevision.' },
+} satisfies OptionAdvice;
+
 export type PutIfMissingOptions = Pick<PutOptions, 'lease'> & ExpiringPutOptions & WriteOptions;
 
 export type PutResult = {
@@ -54,7 +68,10 @@ export type PutResult = {
   readonly revision: number;
   /** The previous entry. Null if there was none, or `previous` was not set. */
   readonly previous: KeyValue | null;
-  /** The lease that was granted for `ttlSeconds`. 0n without that option. */
+  /**
+   * The lease that was granted for `ttlSeconds`. 0n without that option. It still works after its last key is gone, but `leases`
+   * does not list it then. The cluster remembers the last 10,000 such leases, and may forget others when it compacts their keys.
+   */
   readonly lease: bigint;
 };
 
@@ -128,7 +145,7 @@ export const insteadOfCondition = Object.fromEntries(
     'ifExists',
   ].map((name) => [
     name,
-    'Use client.putIfMissing, or client.transaction().if(...) with missing, exists or compare.',
+    'Use client.putIfMissing, client.put with ifRevision, or client.transaction().if(...) with missing, exists or compare.',
   ]),
 );
 

@@ -23,6 +23,8 @@ export type OptionAdvice = {
    * warning has the sentence.
    */
   readonly notes?: Readonly<Record<string, string>>;
+  /** Options that an earlier release lacked. It ignored their near misses with a warning, so those are never refused. */
+  readonly added?: readonly string[];
   /** Options that do less than their name suggests. Each gives a warning, which says `when` it is ignored, `unless` another is given. */
   readonly partly?: Readonly<Record<string, { readonly when: string; readonly unless: string }>>;
   /** What to do instead of giving a function as an argument. Default: await the promise. */
@@ -133,8 +135,8 @@ export class OptionNames<Options extends object> {
   #meantBy(name: string): string | null {
     const remembered = this.#meant.get(name);
     if (remembered !== undefined) return remembered;
-    const { spellings = {}, instead = {}, notes = {} } = this.#advice;
-    const names = [...this.#rules.keys(), ...Object.keys(instead)];
+    const { spellings = {}, instead = {}, notes = {}, added = [] } = this.#advice;
+    const names = [...this.#rules.keys(), ...Object.keys(instead)].filter((each) => !added.includes(each));
     const meant = Object.hasOwn(notes, name) ? null : meantName(name, names, [spellings, foreignSpellings]);
     if (this.#meant.size < unknownNamesMax) this.#meant.set(name, meant);
     return meant;

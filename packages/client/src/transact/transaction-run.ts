@@ -26,6 +26,8 @@ import type { Write } from './write-set.ts';
 export type TransactOptions = WriteOptions & {
   /** How often the function may run before the call rejects with `conflict`. Default 100. */
   readonly attemptsMax?: number;
+  /** Tells this transaction from others in traces, as `TracedCall.label`. It is not sent to the cluster. */
+  readonly label?: string;
 };
 
 /** An update has one key, and has waited for the client's earlier updates and writes of it. */

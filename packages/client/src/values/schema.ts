@@ -80,7 +80,9 @@ export class JsonCodec<Input, Output> {
     }
     if (text === undefined)
       throw invalid(key, 'new', `cannot be written as JSON: its type is ${typeof input}`).error;
-    const value = valueOf(await this.#parse(key, 'new', text));
+    const decoded = await this.#parse(key, 'new', text);
+    if (decoded.error !== null) throw await this.#explain(key, input, decoded.error);
+    const { value } = decoded;
     if (this.#schema === undefined) return { text, value };
     const nextText = outputText(value);
     if (nextText === text) return { text, value };
@@ -101,6 +103,22 @@ export class JsonCodec<Input, Output> {
     if (completion === null) return { text, value };
     if ('unstorable' in completion) throw unstorableDefault(key, completion.unstorable);
     return { text: JSON.stringify(completion.input), value: completion.value as Output };
+  }
+
+  /** Names a Date as the cause of a refusal, if the schema has fewer issues with the input than with its JSON. */
+  async #explain(key: string, input: Input, refusal: QuorateError): Promise<QuorateError> {
+    const [schema, { cause }] = [this.#schema, refusal];
+    if (schema === undefined || !Array.isArray(cause) || !hasDate(input)) return refusal;
+    try {
+      const { issues = [] } = await asProgram(validate, schema, input);
+      if (issues.length >= cause.length) return refusal;
+    } catch {
+      // A schema that throws for the Date does not want it either.
+      return refusal;
+    }
+    const message = `${refusal.message} (a Date is stored as JSON, so the schema gets it as a string)`;
+    const hint = 'Give the date a schema that accepts strings, such as z.coerce.date() in place of z.date().';
+    return new QuorateError('invalid-value', message, { key, cause, hint });
   }
 
   async #try(key: string, json: unknown, edit: Parameters<Trial>[1]): ReturnType<Trial> {
@@ -164,9 +182,20 @@ function refuseLoss(name: string, value: unknown): unknown {
   throw new TypeError(`${name === '' ? 'it' : JSON.stringify(name)} is ${what}`);
 }
 
+function hasDate(input: unknown): boolean {
+  let isFound = false;
+  JSON.stringify(input, function (this: Record<string, unknown>, name: string, value: unknown): unknown {
+    // `value` is already the result of `toJSON`.
+    isFound ||= tagOf(this[name]) === 'Date';
+    return value;
+  });
+  return isFound;
+}
+
 function invalid(key: string, which: string, problem: string, cause?: unknown): { error: QuorateError } {
   const message = `the ${which} value of ${JSON.stringify(key)} ${problem}`;
-  return { error: new QuorateError('invalid-value', message, { key, cause }) };
+  const advice = which === 'new' && { hint: 'Nothing was written. Give a value whose JSON fits the schema.' };
+  return { error: new QuorateError('invalid-value', message, { key, cause, ...advice }) };
 }
 
 function transformedTwice(key: string, path: Path): QuorateError {

@@ -3,22 +3,27 @@ import { type Bytes, toBytes } from '../bytes.ts';
 import { type CallOptions, callNames, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { Reservation } from '../calls/reservation.ts';
+import { integer } from '../client-options.ts';
 import { isLockAmongValues } from '../coordination/candidates.ts';
-import { writeNames, type WriteOptions, writeOptions } from '../keys/held.ts';
+import { writeNames, type WriteOptions } from '../keys/held.ts';
 import { fromWireRange, type KeyRange, nextKey, toWireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
+import type { ManyOptions } from '../keys/many.ts';
 import {
   type DeleteResult,
   type ExpiringPutOptions,
   insteadOfCondition,
+  type PutIfMissingOptions,
   type PutOptions,
   type PutResult,
+  revisionAdvice,
+  type RevisionOptions,
 } from '../keys/operation.ts';
 import type { RangeOptions } from '../keys/range-pages.ts';
 import { type ReadOptions, readNames } from '../keys/read-options.ts';
 import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
 import { isGiven, noOptions, OptionNames } from '../options/option-names.ts';
-import { QuorateError, withSubject } from '../quorate-error.ts';
+import { describeType, QuorateError, withSubject } from '../quorate-error.ts';
 import type { Attempt } from '../transact/attempt.ts';
 import { attemptsMaxOf, TransactionRun } from '../transact/transaction-run.ts';
 import { attemptOf, type Tx } from '../transact/tx.ts';
@@ -36,11 +41,16 @@ import { withJson } from '../with-json.ts';
 type ValuesClient = MirrorClient & {
   get(key: Bytes, options: ReadOptions & CallOptions): Promise<KeyValue | null>;
   put(key: Bytes, value: Bytes, options: ValuePutOptions): Promise<PutResult>;
-  delete(key: Bytes, options: WriteOptions): Promise<DeleteResult>;
+  getMany(keys: Iterable<Bytes>, options: ManyOptions & ReadOptions): Promise<(KeyValue | null)[]>;
+  putIfMissing(key: Bytes, value: Bytes, options: PutIfMissingOptions): Promise<boolean>;
+  delete(key: Bytes, options: RevisionOptions & WriteOptions): Promise<DeleteResult>;
   range(range: KeyRange, options: RangeOptions): AsyncIterableIterator<KeyValue>;
 };
 
-export type ValuePutOptions = Omit<PutOptions, 'previous'> & ExpiringPutOptions & WriteOptions;
+export type ValuePutOptions = Omit<PutOptions, 'previous'> &
+  ExpiringPutOptions &
+  RevisionOptions &
+  WriteOptions;
 
 export type ValueListOptions = Omit<RangeOptions, 'keysOnly'> & {
   /** The cursor: the list continues behind this key, in its order. Give the `key` of the last entry, which need not exist any more. */
@@ -56,6 +66,8 @@ export type UpdateOptions = WriteOptions & {
   readonly attemptsMax?: number;
   /** Says that the function returns the schema's input, so that a field is stored even if it equals what was read. Default false. */
   readonly asInput?: boolean;
+  /** Delete the key this many seconds after this update, as `put` does. Needs cluster version 3. Default: the key keeps its TTL or lease. */
+  readonly ttlSeconds?: number;
 };
 
 /** A change of a key, which is without the prefix. `invalid` is a put of a value that is not valid. */
@@ -79,9 +91,18 @@ export type ValueWatch<Value> = AsyncIterableIterator<ValueEvent<Value>> &
 
 const optionsOf = {
   get: new OptionNames<ReadOptions & CallOptions>({ ...readNames, ...callNames }),
+  getMany: new OptionNames<ManyOptions & ReadOptions>({ ...readNames, ...callNames, chunked: true }),
+  putIfMissing: new OptionNames<PutIfMissingOptions>({ ttlSeconds: true, lease: true, ...writeNames }),
+  delete: new OptionNames<RevisionOptions & WriteOptions>(
+    { ifRevision: true, ...writeNames },
+    revisionAdvice,
+  ),
   put: new OptionNames<ValuePutOptions>(
-    { ttlSeconds: true, lease: true, keepLease: true, ...writeNames },
-    { instead: { ...insteadOfCondition, previous: 'Use update, whose function gets the previous value.' } },
+    { ttlSeconds: true, lease: true, keepLease: true, ifRevision: true, ...writeNames },
+    {
+      instead: { ...insteadOfCondition, previous: 'Use update, whose function gets the previous value.' },
+      ...revisionAdvice,
+    },
   ),
   list: new OptionNames<ValueListOptions>(
     {
@@ -107,11 +128,8 @@ const optionsOf = {
     },
   ),
   update: new OptionNames<UpdateOptions>(
-    { attemptsMax: true, asInput: true, ...writeNames },
-    {
-      spellings: { attemptsMax: ['retries', 'maxRetries', 'maxAttempts'] },
-      instead: { ttlSeconds: 'An update keeps the lease of the key: create the key by put with ttlSeconds.' },
-    },
+    { attemptsMax: true, asInput: true, ...writeNames, ttlSeconds: true },
+    { spellings: { attemptsMax: ['retries', 'maxRetries', 'maxAttempts'] } },
   ),
 };
 
@@ -150,28 +168,57 @@ export class Values<Input = unknown, Output = Input> {
     return this.#valueOf(await this.#client.get(this.#whole(key), options));
   }
 
+  /** Like `get`, with the revision of the key's last change, which `put` and `delete` take as `ifRevision`. */
+  async getEntry(
+    key: string,
+    options: ReadOptions & CallOptions = {},
+  ): Promise<ValueEntry<Output> | undefined> {
+    optionsOf.get.check('values.getEntry', options, arguments[2]);
+    const entry = await this.#client.get(this.#whole(key), options);
+    if (entry === null) return undefined;
+    return { key, value: valueOf(await this.#codec.decode(entry)), revision: entry.modRevision };
+  }
+
+  /** Reads several keys at one revision, like `QuorateClient.getMany`. Resolves to a value or undefined for each, in the same order. */
+  async getMany(
+    keys: Iterable<string>,
+    options: ManyOptions & ReadOptions = {},
+  ): Promise<(Output | undefined)[]> {
+    optionsOf.getMany.check('values.getMany', options, arguments[2]);
+    if (typeof keys === 'string' || typeof keys?.[Symbol.iterator] !== 'function')
+      throw new QuorateError(
+        'invalid-argument',
+        `values.getMany takes a list of keys, got ${describeType(keys)}`,
+      );
+    const wholeKeys = Array.from(keys, (key) => this.#whole(key));
+    const entries = await this.#client.getMany(wholeKeys, options);
+    return Promise.all(entries.map(async (entry) => this.#valueOf(entry)));
+  }
+
   /** Sets a value. Rejects with `invalid-value`, and writes nothing, if it could not be read again. */
   async put(key: string, value: Input, options: ValuePutOptions = {}): Promise<Omit<PutResult, 'previous'>> {
     optionsOf.put.check('values.put', options, arguments[3]);
-    const whole = this.#whole(key);
-    using reservation = new Reservation(this.#caller, [whole]);
-    const { text } = await this.#codec.encode(whole, value);
-    const written = reservation.write(() => this.#client.put(whole, text, options), true);
-    // The put has the position now. A wrapper that makes it again must not wait for the reservation.
-    reservation[Symbol.dispose]();
-    const { revision, lease } = await written;
+    const { revision, lease } = await this.#write(key, value, (whole, text) =>
+      this.#client.put(whole, text, options),
+    );
     return withJson({ revision, lease });
   }
 
+  /** Creates a key. Resolves to false, and changes nothing, if it exists, even with a value that is not valid. Rejects like `put`. */
+  async putIfMissing(key: string, value: Input, options: PutIfMissingOptions = {}): Promise<boolean> {
+    optionsOf.putIfMissing.check('values.putIfMissing', options, arguments[3]);
+    return this.#write(key, value, (whole, text) => this.#client.putIfMissing(whole, text, options));
+  }
+
   /** Deletes a key, also one whose value is not valid. Resolves to false if it did not exist. */
-  async delete(key: string, options: WriteOptions = {}): Promise<boolean> {
-    writeOptions.check('values.delete', options, arguments[2]);
+  async delete(key: string, options: RevisionOptions & WriteOptions = {}): Promise<boolean> {
+    optionsOf.delete.check('values.delete', options, arguments[2]);
     return (await this.#client.delete(this.#whole(key), options)).deleted > 0;
   }
 
   /**
-   * Replaces a value by what `change` makes of it, and resolves to the new value. The key keeps its lease. `change` gets
-   * undefined if the key does not exist. If it throws, nothing is written, and the update rejects with that error.
+   * Replaces a value by what `change` makes of it, and resolves to the new value. Without `ttlSeconds`, the key keeps its lease.
+   * `change` gets undefined if the key does not exist. If it throws, nothing is written, and the update rejects with that error.
    *
    * `change` gets the schema's output and returns its input. If the schema would transform an untouched field a second time, the
    * update rejects with `invalid-value`. The option `asInput` turns that check off.
@@ -192,6 +239,9 @@ export class Values<Input = unknown, Output = Input> {
       throw new QuorateError('invalid-argument', 'values.update needs a function that returns the new value');
     const [whole, call] = [this.#whole(key), toCallOptions(options)];
     const attemptsMax = attemptsMaxOf(options);
+    const expiry = isGiven(options.ttlSeconds)
+      ? { ttlSeconds: integer('ttlSeconds', options.ttlSeconds, 1) }
+      : null;
     const bytes = toBytes(whole);
     const read = (): Promise<KeyValue | null> =>
       this.#client.get(whole, call).catch((error: unknown) => {
@@ -208,7 +258,7 @@ export class Values<Input = unknown, Output = Input> {
         throw new QuorateError('invalid-value', message, { key: whole, hint });
       }
       const { text, value } = await this.#codec.encode(whole, input, reading);
-      attempt.put(bytes, toBytes(text), { keepLease: entry !== null });
+      attempt.put(bytes, toBytes(text), expiry ?? { keepLease: entry !== null });
       return value;
     };
     return this.#queues.run(whole, call, (reservation, entry) =>
@@ -262,6 +312,21 @@ export class Values<Input = unknown, Output = Input> {
 
   #whole(key: string): string {
     return this.prefix + checkText('the key of a typed value', key);
+  }
+
+  /** Encodes a value and sends it. The write keeps the position of its call, however long the schema takes. */
+  async #write<Result>(
+    key: string,
+    value: Input,
+    send: (whole: string, text: string) => Promise<Result>,
+  ): Promise<Result> {
+    const whole = this.#whole(key);
+    using reservation = new Reservation(this.#caller, [whole]);
+    const { text } = await this.#codec.encode(whole, value);
+    const written = reservation.write(() => send(whole, text), true);
+    // The write has the position now. A wrapper that makes it again must not wait for the reservation.
+    reservation[Symbol.dispose]();
+    return await written;
   }
 
   /** The keys that follow a cursor. Null if there can be none. */

@@ -1,10 +1,11 @@
-/** Puts and deletions with the option `held`. They have the results and errors of those without it. */
+/** Puts and deletions with `held` or `ifRevision`. While those hold, they have the results and errors of plain ones. */
 import type { DeleteRangeRequest, RequestOp } from '@quorate/protocol/internal';
 import type { Bytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import { isGiven } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { withJson } from '../with-json.ts';
+import { compare } from './compare.ts';
 import { lacksResult, type WriteOptions } from './held.ts';
 import {
   type DeleteResult,
@@ -12,16 +13,18 @@ import {
   operation,
   type PutOptions,
   type PutResult,
+  type RevisionOptions,
   toExpiringPut,
   toPutRequest,
 } from './operation.ts';
+import { natural } from './read-options.ts';
 import { sendTransaction, type TransactionResult } from './transaction.ts';
 
-export async function putIfHeld(
+export async function putConditionally(
   caller: Caller,
   key: Bytes,
   value: Bytes,
-  put: PutOptions & ExpiringPutOptions,
+  put: PutOptions & ExpiringPutOptions & RevisionOptions,
   options: WriteOptions,
 ): Promise<PutResult> {
   const { ttlSeconds } = put;
@@ -32,20 +35,21 @@ export async function putIfHeld(
         operation.get(key).wire.request,
       ]
     : [{ $case: 'requestPut', requestPut: toPutRequest(key, value, put) }];
-  const { revision, results } = await send(caller, operations, options);
+  const { revision, results } = await send(caller, operations, options, key, put.ifRevision);
   const [written, read] = results;
   if (written?.kind !== 'put') throw lacksResult();
   const lease = read?.kind === 'range' ? (read.items[0]?.lease ?? 0n) : 0n;
   return withJson({ revision, previous: written.previous, lease });
 }
 
-export async function deleteIfHeld(
+export async function deleteConditionally(
   caller: Caller,
   requestDeleteRange: DeleteRangeRequest,
   options: WriteOptions,
+  ifRevision?: number,
 ): Promise<DeleteResult> {
   const operations = [{ $case: 'requestDeleteRange', requestDeleteRange }] as const;
-  const { revision, results } = await send(caller, operations, options);
+  const { revision, results } = await send(caller, operations, options, requestDeleteRange.key, ifRevision);
   const [deletion] = results;
   if (deletion?.kind !== 'delete') throw lacksResult();
   return { revision, deleted: deletion.deleted, previous: deletion.previous };
@@ -55,10 +59,23 @@ async function send(
   caller: Caller,
   operations: readonly RequestOp['request'][],
   options: WriteOptions,
+  key: Bytes,
+  ifRevision: number | undefined,
 ): Promise<TransactionResult> {
-  const request = { compare: [], success: operations.map((each) => ({ request: each })), failure: [] };
+  const request = {
+    compare: isGiven(ifRevision)
+      ? [compare(key, 'modRevision', '=', natural('ifRevision', ifRevision)).wire]
+      : [],
+    success: operations.map((each) => ({ request: each })),
+    failure: [],
+  };
   try {
-    return await sendTransaction(caller, { request, kind: 'session-write' }, options, options.held);
+    const result = await sendTransaction(caller, { request, kind: 'session-write' }, options, options.held);
+    if (result.succeeded) return result;
+    const problem = ifRevision === 0 ? 'exists' : `does not have the revision ${ifRevision}`;
+    throw new QuorateError('conflict', `the write had no effect, because the key ${problem}`, {
+      hint: 'Read the key again, and give the revision of its last change as ifRevision, or 0 if it is missing.',
+    });
   } catch (error) {
     // The program has made no transaction.
     if (error instanceof QuorateError) Reflect.deleteProperty(error, 'operationIndex');
