@@ -53,10 +53,12 @@ export class Application {
     const [values, key] = [this.#values, random.pick(keys)];
     const write = this.#ledger.write.bind(this.#ledger, this.#program);
     if (cluster.plan.quotaBytes === undefined && random.chance(0.02)) return this.#putChunks();
+    if (random.chance(0.2)) return this.#writeIfUnchanged(key);
     if (random.chance(0.5)) {
       const attemptsMax = random.pick([1, 100]);
+      const ttl = random.pick([{}, {}, { ttlSeconds: 1 }]);
       return write('update', 1, async (id, call) =>
-        values.update(key, (old) => [id, old?.[0] ?? 0], { ...call, attemptsMax }),
+        values.update(key, (old) => [id, old?.[0] ?? 0], { ...call, ...ttl, attemptsMax }),
       );
     }
     const expiry = random.pick([{}, { ttlSeconds: 1 }, { keepLease: true }]);
@@ -68,8 +70,10 @@ export class Application {
           1,
           async (id, call) => {
             // The checkers take it for an update of no value, and a refusal for the outcome `none`.
-            if (!(await client.putIfMissing(prefix + key, json([id, 0]), call)))
-              throw new QuorateError('conflict', 'the key exists');
+            const isCreated = random.chance(0.5)
+              ? await values.putIfMissing(key, [id, 0], call)
+              : await client.putIfMissing(prefix + key, json([id, 0]), call);
+            if (!isCreated) throw new QuorateError('conflict', 'the key exists');
           },
         ],
         ['set', 1, async (id, call) => client.set(prefix + key, textOf(id), call)],
@@ -90,6 +94,28 @@ export class Application {
         ],
       ]),
     );
+  }
+
+  /** The checkers take the put for an update of the value that was read. */
+  async #writeIfUnchanged(key: string): Promise<void> {
+    const { client, random } = this.#program;
+    const values = this.#values;
+    const entry = await values.getEntry(key);
+    const ifRevision = entry?.revision ?? 0;
+    if (random.chance(0.7)) {
+      const expiry = random.pick([{}, { ttlSeconds: 1 }]);
+      return this.#ledger.write(this.#program, 'conditional put', 1, async (id, call) =>
+        values.put(key, [id, entry?.value[0] ?? 0], { ...call, ...expiry, ifRevision }),
+      );
+    }
+    return this.#ledger.write(this.#program, 'conditional delete', 0, async (_, call) => {
+      if (random.chance(0.3)) {
+        assert.equal(await values.delete(key, { ...call, ifRevision }), entry !== undefined);
+        return;
+      }
+      const { previous } = await client.delete(prefix + key, { ...call, ifRevision, previous: true });
+      assert.equal(previous[0]?.modRevision ?? 0, ifRevision, 'a deletion has ignored its ifRevision');
+    });
   }
 
   /** The second request may have a key twice, so that the cluster refuses it after it has executed the first. */
@@ -124,6 +150,11 @@ export class Application {
         (all) => valueAt(key, all),
       ],
       ['values.get', async (call) => JSON.stringify(await values.get(key, call)), (all) => valueAt(key, all)],
+      [
+        'values.getMany',
+        async (call) => (await values.getMany(keys, call)).map((value) => value && json(value)),
+        (all) => keys.map((each) => valueAt(each, all)),
+      ],
       ['count', async (call) => client.count({ prefix }, call), (all) => all.length],
       [
         'getMany',
