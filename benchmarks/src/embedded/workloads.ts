@@ -8,7 +8,7 @@ type Workload = {
   /** The numbers of requests in flight. */
   readonly loads: readonly number[];
   /** What it opens ends with the client. */
-  prepare(client: QuorateClient): Promise<Request>;
+  readonly prepare: (client: QuorateClient) => Promise<Request>;
 };
 
 const value = valueOf(256);

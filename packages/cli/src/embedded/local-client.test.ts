@@ -46,7 +46,7 @@ function getAll(client: QuorateClient, names = keys, options: object = patient):
     names.map((key) =>
       client.get(key, options).then(
         (entry) => entry?.text() ?? null,
-        ({ code }) => code,
+        ({ code }: unknown) => code,
       ),
     ),
   );
@@ -55,7 +55,7 @@ function getAll(client: QuorateClient, names = keys, options: object = patient):
 /** Checks that gets in batches fail like the first one, which goes alone. */
 async function commonFailure(client: QuorateClient, options: object) {
   const errors = await Promise.all(
-    keys.map((key) => client.get(key, options).then(assert.fail, (error) => error)),
+    keys.map((key) => client.get(key, options).then(assert.fail, (error: unknown) => error)),
   );
   const failures = errors.map(({ code, outcome, isOutage, hint }) => ({ code, outcome, isOutage, hint }));
   for (const failure of failures) assert.deepEqual(failure, failures[0]);

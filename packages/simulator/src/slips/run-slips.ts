@@ -51,7 +51,7 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
   // Staging has the same addresses in a network of its own.
   const stagingHosts: SlipHost[] = [];
   const stagingWorld = { ...world, network: newNetwork() };
-  while (isShared && stagingHosts.length < plan.members)
+  while (stagingHosts.length < (isShared ? plan.members : 0))
     stagingHosts.push(new SlipHost(stagingWorld, stagingHosts, judge, backup));
   const troublemaker = new Troublemaker(world, hosts);
   const client = new SlipClient(world, [...hosts, ...stagingHosts], judge);

@@ -48,8 +48,12 @@ export async function readBootstrapNote({ fileSystem, dataDir }: Directory): Pro
   const path = `${dataDir}/${fileName}`;
   const file = await fileSystem.open(path, 'read');
   const bytes = new Uint8Array(noteMaxBytes);
-  const length = await file.read(bytes, 0).finally(async () => file.close());
-  const text = new TextDecoder().decode(bytes.subarray(0, length));
+  let text: string;
+  try {
+    text = new TextDecoder().decode(bytes.subarray(0, await file.read(bytes, 0)));
+  } finally {
+    await file.close();
+  }
   const [, bootstrappedMs, watchesBucket] =
     /^\{"foundedMs":(\d+),"watchesBucket":(true|false)\}$/m.exec(text) ?? [];
   if (bootstrappedMs === undefined) throw new RangeError(`${path} is damaged: delete it`);

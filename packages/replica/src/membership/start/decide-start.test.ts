@@ -243,7 +243,7 @@ for (const [rule, answers, facts, expected] of [
   ['backup: found, and the others must hear it', allEmpty, { ...found, refusedInRound: 4 }, 'wait'],
   ['backup: found, and the others have heard it', allEmpty, { ...found, refusedInRound: 3 }, 'backup-exists'],
   ['backup: found, and the others have refused', {}, { ...found, refusedInRound: 3 }, 'backup-exists'],
-]) {
+] as const) {
   test(`${rule}: ${expected}`, () => assert.equal(decide(answers, facts), expected));
 }
 
@@ -261,7 +261,7 @@ for (const [rule, facts, expected] of [
   ['its first write came after the bootstrap', { isWrittenBeforeBootstrap: false }, 'fail-doctor'],
   ['others have decided', { note: { raisesAlarm: false, awaitsBucket: true } }, 'fail-doctor'],
   ['it may be the own one', { marksOwnBackups: false }, 'fail-doctor'],
-]) {
+] as const) {
   test(`a backup turns up, and ${rule}: ${expected}`, () => {
     const missed = {
       note: { raisesAlarm: true, awaitsBucket: true },

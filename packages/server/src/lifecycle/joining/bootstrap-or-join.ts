@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { Clock, Logger } from '@quorate/replica';
 import {
   type BootstrapGuard,
@@ -68,7 +69,9 @@ export async function bootstrapOrJoin(options: BootstrapOrJoinOptions): Promise<
     : { kind: 'empty' };
   const outcome = await startOverNetwork(directory, configuration.clusterId, options);
   if (outcome.kind !== 'refuse') return outcome.kind === 'join' ? outcome.joined : null;
-  throw outcome.code === 'unusable-data' ? unusable?.failure : new ServerError(outcome.code, outcome.reason);
+  if (outcome.code !== 'unusable-data') throw new ServerError(outcome.code, outcome.reason);
+  assert(unusable !== undefined, 'an empty directory is not unusable');
+  throw unusable.failure;
 }
 
 /** Runs the start's loop with the real peers, and meanwhile answers them with `clusterId`. Rejects with `start-cancelled`. */
