@@ -292,3 +292,52 @@ test('the present time as a default that cannot be stored is also refused while 
   await put(z.date().default(new Date(0)));
   assert.deepEqual(await cluster.client.values('').get('k'), {});
 });
+
+test('a constant default is left out although a generated one has its name', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  const created = z.object({ at: z.number().default(() => Date.now()) });
+  const expires = z.object({ at: z.number().default(0) });
+  await client.values('', z.object({ created, expires })).put('a', { created: {}, expires: {} });
+  const view = client.values(
+    '',
+    z.discriminatedUnion('kind', [
+      created.extend({ kind: z.literal(1) }),
+      expires.extend({ kind: z.literal(2) }),
+    ]),
+  );
+  await view.put('b', { kind: 1 });
+  await view.put('b', { kind: 2 });
+  const [a, b] = await client.values<{ expires?: object }>('').getMany(['a', 'b']);
+  assert.deepEqual([a?.expires, b], [{}, { kind: 2 }]);
+});
+
+test('the runs of a schema do not grow with the keys of a record', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  let runs = 0;
+  const lowerCased = z
+    .record(z.string(), z.string())
+    .transform((all) =>
+      Object.fromEntries(Object.entries(all).map(([name, text]) => [name.toLowerCase(), text])),
+    );
+  const counted = z
+    .unknown()
+    .refine(() => (runs += 1))
+    .pipe(lowerCased);
+  const given = Object.fromEntries(Array.from({ length: 100 }, (_, n) => [`K${n}`, 'v']));
+  await cluster.client.values('', counted).put('k', given);
+  assert(runs < 40, `${runs} runs`);
+});
+
+test('a default that is derived from another field takes many runs only once', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  let runs = 0;
+  const schema = z
+    .object({ title: z.string(), slug: z.string().optional() })
+    .refine(() => (runs += 1))
+    .transform(({ title, slug = title.toLowerCase() }) => ({ title, slug }));
+  await cluster.client.values('', schema).put('k', { title: 'A' });
+  runs = 0;
+  await cluster.client.values('', schema).put('k', { title: 'B' });
+  assert(runs <= 5, `${runs} runs`);
+});

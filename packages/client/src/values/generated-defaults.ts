@@ -34,7 +34,7 @@ const dayMs = 24 * 60 * 60 * 1000;
 /** No schema of an id or a time accepts this. */
 const misfit = [{}];
 
-/** What is known of a schema's defaults: the labels of constant ones, and the names of generated ones. Finding that out takes many runs. */
+/** What is known of a schema's defaults: the labels and names of constant ones, and the labels of generated ones. Finding that out takes many runs. */
 type Known = { readonly constant: Set<string>; readonly generated: Set<string> };
 const knownOf = new WeakMap<object, Known>();
 
@@ -55,10 +55,12 @@ export async function completeDefaults(schema: object, write: Write): Promise<Co
   );
   if (filled.length === 0) return null;
   const named = await askedByName(write, filled);
-  const found = [...named];
-  for (const group of byName(filled.filter((path) => !named.has(path))))
-    if (!(await isComputed(write, group))) for (const path of group) found.push(path);
-  const defaults = await generatedAmong(write, found, known);
+  const isUnnamed = (path: Path): boolean => !named.has(path);
+  const areComputed = filled.some(isUnnamed) && (await isComputed(write, filled.filter(isUnnamed)));
+  const found = await generatedAmong(write, areComputed ? [...named] : filled, known);
+  const defaults = found.filter((path) => named.has(path));
+  for (const group of byName(found.filter(isUnnamed)))
+    if (!(await isComputed(write, group))) for (const path of group) defaults.push(path);
   if (defaults.length === 0) return null;
   const all = await readBack(write, defaults, 'exactly');
   if (all !== null) return all;
@@ -76,11 +78,8 @@ export async function completeDefaults(schema: object, write: Write): Promise<Co
           return { unstorable: generated[0] as Path };
       }
       const changing = new Set(generated);
-      noteConstants(
-        write,
-        group.filter((path) => !changing.has(path)),
-        known,
-      );
+      for (const path of group)
+        if (!changing.has(path)) remember(known.constant, labelOf(first.output, path));
     }
     kept = more ?? kept;
   }
@@ -89,26 +88,29 @@ export async function completeDefaults(schema: object, write: Write): Promise<Co
 
 /** Those for which the schema asks for the time or a random number, or which differ between runs. */
 async function generatedAmong(write: Write, paths: readonly Path[], known: Known): Promise<readonly Path[]> {
-  const nameOf = (path: Path): string => `${path.length} ${lastName(path)}`;
-  const unclear: Path[][] = [];
-  for (const group of byName(paths)) {
-    const isKnown = group.every((path) => known.generated.has(nameOf(path)));
-    if (!isKnown && !(await readsChangingSource(write, group))) unclear.push(group);
-  }
-  // Only a schema that awaits can have read the clock unseen. The others need not wait for it.
-  const varied = new Set(await varying(write, unclear.flat(), write.isAsync));
-  const constant = new Set(
-    unclear.flat().filter((path) => !varied.has(path) && !hasRecentTime(fieldAt(write.first.output, path))),
+  if (paths.length === 0) return paths;
+  const { output } = write.first;
+  const { output: second = output } = await write.trial(write.given);
+  const steady = paths.filter(
+    (path) =>
+      agreeAt(output, second, path) &&
+      !hasRecentTime(fieldAt(output, path)) &&
+      !known.generated.has(labelOf(output, path)),
   );
-  for (const group of unclear)
-    noteConstants(
-      write,
-      group.filter((path) => constant.has(path)),
-      known,
-    );
-  const generated = paths.filter((path) => !constant.has(path));
-  for (const name of new Set(generated.map(nameOf))) remember(known.generated, name);
-  return generated;
+  const constant = new Set(steady);
+  // Each key of a record is another name, so they are tried together first.
+  if (steady.length > 0 && (await readsChangingSource(write, steady)))
+    for (const group of byName(steady))
+      if (await readsChangingSource(write, group)) for (const path of group) constant.delete(path);
+  // A default that is derived from other fields has a new label in each write, but needs the many runs only once.
+  const untried = [...constant].filter((path) => !known.constant.has(nameOf(path)));
+  // Only a schema that awaits can have read the clock unseen. The others need not wait for it.
+  for (const path of await varying(write, untried, write.isAsync)) constant.delete(path);
+  for (const path of steady) {
+    remember(constant.has(path) ? known.constant : known.generated, labelOf(output, path));
+    if (constant.has(path)) remember(known.constant, nameOf(path));
+  }
+  return paths.filter((path) => !constant.has(path));
 }
 
 /** Whether the schema asks for the time or a random number more often if these fields are missing. */
@@ -138,8 +140,9 @@ function hasRecentTime(tree: unknown): boolean {
   return typeof tree === 'string' && /^\d{4}-\d\d-\d\d/.test(tree) && isRecent(Date.parse(tree));
 }
 
-function noteConstants({ first }: Write, paths: readonly Path[], known: Known): void {
-  for (const path of paths.slice(0, knownMax)) remember(known.constant, labelOf(first.output, path));
+/** The whole path, without the indexes of arrays. */
+function nameOf(path: Path): string {
+  return path.map((name) => lastName([name])).join('.');
 }
 
 function remember(known: Set<string>, text: string): void {
