@@ -203,3 +203,34 @@ test('a new client obeys `held` in expire, before it knows the version of the cl
     }
     assert.deepEqual(await cluster.client.leases(), []);
   }));
+
+for (const given of [{ held: false }, { help: false }]) {
+  test(`the options ${JSON.stringify(given)} stop no write but transact`, () =>
+    withTestCluster(options, async ({ client }) => {
+      const writes = [clientWrites, viewWrites].flatMap((each) => Object.values(each).flat());
+      for (const [index, write] of writes.entries()) {
+        if (write === clientWrites['transact']?.[0]) {
+          await assert.rejects(write(client, given as never, 0n), { code: 'invalid-argument' });
+          continue;
+        }
+        assert.deepEqual(
+          await observe(client.namespace(`given/${index}/`), write, given as never),
+          await observe(client.namespace(`plain/${index}/`), write, {}),
+          String(write),
+        );
+      }
+    }));
+}
+
+test('a transaction with `held` as its condition runs `else`, although its options have that `held` too', () =>
+  withTestCluster(options, async ({ client }) => {
+    const lock = await client.lock('lock');
+    await lock.release();
+    const transaction = client
+      .transaction()
+      .if(lock.held)
+      .then(operation.put('k', 'v'))
+      .else(operation.get('k'));
+    const { succeeded, results } = await transaction.commit({ held: lock.held });
+    assert.deepEqual([succeeded, results.length, await client.get('k')], [false, 1, null]);
+  }));

@@ -18,7 +18,8 @@ export type WriteOptions = CallOptions & HeldOptions;
 export const heldNames: NameList<HeldOptions> = {
   held: {
     findNestedProblem: (where, path, value) =>
-      (value as Partial<Comparison>).wire === undefined
+      // `isGuarded && lock.held` may be false.
+      value !== false && (value as Partial<Comparison>).wire === undefined
         ? `${where}: ${path} must be the \`held\` of a lock or a leadership`
         : null,
   },

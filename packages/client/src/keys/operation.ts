@@ -57,7 +57,6 @@ export type RevisionOptions = {
 };
 
 export const revisionAdvice = {
-  added: ['ifRevision'],
   notes: { revision: 'To write only if the key still has a revision, give ifRevision.' },
 } satisfies OptionAdvice;
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { kvService, type RequestOp, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
@@ -79,11 +80,14 @@ export class Transaction {
    * `unknown-outcome` if no answer comes. Also rejects with `too-many-operations` and `duplicate-key`.
    *
    * If `held` is lost, it runs neither list, and rejects with `not-owner`. With `held` and conditions, each limit of 128 is 127.
+   * A `held` that was also given to `if` counts only as that condition.
    */
   async commit(options: WriteOptions = {}): Promise<TransactionResult> {
     writeOptions.check('commit', options, arguments[1]);
     const { request, isRead } = toTxnRequest(this.#parts);
-    const { held } = options;
+    const isCondition =
+      options.held && request.compare.some((each) => isDeepStrictEqual(each, options.held?.wire));
+    const held = isCondition ? undefined : options.held;
     if (!isRead) return sendTransaction(this.#caller, { request, kind: 'session-write' }, options, held);
     const result = sendTransaction(this.#caller, { request, kind: 'read' }, options);
     return held ? result.then((read) => checkHeld(this.#caller, held, options).then(() => read)) : result;

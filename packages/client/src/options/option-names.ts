@@ -23,7 +23,7 @@ export type OptionAdvice = {
    * warning has the sentence.
    */
   readonly notes?: Readonly<Record<string, string>>;
-  /** Options that an earlier release lacked. It ignored their near misses with a warning, so those are never refused. */
+  /** Options that an earlier release lacked. It ignored their near misses with a warning, so those are never refused. Default: `addedNames`. */
   readonly added?: readonly string[];
   /** Options that do less than their name suggests. Each gives a warning, which says `when` it is ignored, `unless` another is given. */
   readonly partly?: Readonly<Record<string, { readonly when: string; readonly unless: string }>>;
@@ -33,6 +33,7 @@ export type OptionAdvice = {
 
 /** The most unknown names that one list remembers and warns of. */
 const unknownNamesMax = 64;
+const addedNames: readonly string[] = ['held', 'ifRevision'];
 
 /**
  * The options of a function. An unknown option is refused if it is a near miss or another library's spelling of an option
@@ -135,7 +136,7 @@ export class OptionNames<Options extends object> {
   #meantBy(name: string): string | null {
     const remembered = this.#meant.get(name);
     if (remembered !== undefined) return remembered;
-    const { spellings = {}, instead = {}, notes = {}, added = [] } = this.#advice;
+    const { spellings = {}, instead = {}, notes = {}, added = addedNames } = this.#advice;
     const names = [...this.#rules.keys(), ...Object.keys(instead)].filter((each) => !added.includes(each));
     const meant = Object.hasOwn(notes, name) ? null : meantName(name, names, [spellings, foreignSpellings]);
     if (this.#meant.size < unknownNamesMax) this.#meant.set(name, meant);

@@ -57,8 +57,7 @@ export class Attempt {
 
   guard(options: HeldOptions | null): void {
     const held = options?.held;
-    if (isGiven(held) && !this.guards.some(({ wire }) => isDeepStrictEqual(wire, held.wire)))
-      this.guards.push(held);
+    if (held && !this.guards.some(({ wire }) => isDeepStrictEqual(wire, held.wire))) this.guards.push(held);
   }
 
   async get(key: Uint8Array): Promise<KeyValue | null> {

@@ -60,6 +60,11 @@ export class TransactionRun {
   /** Throws `invalid-argument`. */
   constructor(caller: Caller, options: TransactOptions, update: Update | null = null) {
     const { held } = options;
+    if (isGiven(held) && !held)
+      throw new QuorateError(
+        'invalid-argument',
+        'transact: held must be the `held` of a lock or a leadership',
+      );
     this.#caller = caller;
     this.#call = toCallOptions(options);
     this.#guards = isGiven(held) ? [caller.pin(held)] : [];

@@ -264,7 +264,7 @@ export class Values<Input = unknown, Output = Input> {
     return this.#queues.run(whole, call, (reservation, entry) =>
       new TransactionRun(
         this.#caller,
-        { ...call, attemptsMax, held: options.held },
+        { ...call, attemptsMax, held: options.held || undefined },
         { key: whole, reservation, entry, read },
       ).run(once),
     );
