@@ -200,3 +200,17 @@ test('many registrations with one value begin at once without an error', () =>
     await Promise.all(all.map(({ handle }) => handle.close()));
     assert.deepEqual([await valueOf(cluster), all.flatMap(({ codes }) => codes)], [undefined, []]);
   }));
+
+test('a program that reports one status again and again, and closes nothing, keeps at most 100 leases', () =>
+  withTestCluster({ members: 1 }, async (cluster) => {
+    const { client } = cluster;
+    const handles = [];
+    for (let count = 0; count < 103; count += 1) handles.push(await client.register('k', 'ok'));
+    await cluster.advance(1_000);
+    assert.equal((await client.leases()).length, 100);
+    assert.deepEqual(
+      handles.map(({ isRegistered }) => isRegistered),
+      handles.map((_, index) => index >= 3),
+    );
+    assert.equal((await client.get('k'))?.version, 103, 'the key had no gap');
+  }));

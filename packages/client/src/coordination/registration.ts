@@ -19,6 +19,8 @@ type Placement = { readonly lease: Lease; readonly holder: bigint; readonly revi
 const lostLeasesMax = 8;
 /** How often a round tries to write the key before it pauses. */
 const attemptsMax = 3;
+/** The most registrations that share a key. A program may report an unchanged status for ever, and close none of them. */
+const sharersMax = 100;
 
 /** The registrations of each client that have not ended, by their whole key, in the order of their calls. */
 const openRegistrations = new WeakMap<Caller, Map<string, KeptRegistration[]>>();
@@ -139,9 +141,11 @@ export class KeptRegistration implements Registration {
     return asBuffer(other.#value).equals(this.#value);
   }
 
-  /** The earlier registrations with another value. */
+  /** The earlier registrations with another value, and the oldest ones beyond `sharersMax`. */
   get #outdated(): readonly KeptRegistration[] {
-    return this.#earlier.filter((earlier) => !this.#sharesWith(earlier));
+    return this.#earlier.filter(
+      (earlier, index, all) => !this.#sharesWith(earlier) || all.length - index >= sharersMax,
+    );
   }
 
   get #leases(): readonly Lease[] {
