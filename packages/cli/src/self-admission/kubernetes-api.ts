@@ -124,7 +124,7 @@ export class KubernetesApi {
       if (statusCode === 200 || statusCode === 201) return JSON.parse(content) as Answer;
       const message = `the API of Kubernetes answered ${statusCode} to ${path}`;
       // A kubelet does not renew the token of a terminating pod, so this refusal says nothing about the pod's rights.
-      if (statusCode === 401 && hasExpired(token ?? ''))
+      if (statusCode === 401 && hasExpired(token ?? '', answer))
         throw new Error(`${message}: the token of this pod has expired`);
       throw statusCode === 401 || statusCode === 403 ? new AccessDenied(message) : new Error(message);
     } finally {
@@ -133,13 +133,13 @@ export class KubernetesApi {
   }
 }
 
-/** Whether the claim `exp` of a JSON Web Token has passed (RFC 7519, section 4.1.4). */
-function hasExpired(token: string): boolean {
+/** Whether the claim `exp` of a JSON Web Token has passed (RFC 7519, section 4.1.4), by the clock of the server that has refused it. */
+function hasExpired(token: string, { headers }: IncomingMessage): boolean {
   try {
     const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as {
       readonly exp?: unknown;
     };
-    return typeof exp === 'number' && 1_000 * exp <= Date.now();
+    return typeof exp === 'number' && 1_000 * exp <= (Date.parse(headers.date ?? '') || Date.now());
   } catch {
     // A token of another format names no expiry.
     return false;

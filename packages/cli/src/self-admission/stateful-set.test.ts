@@ -20,11 +20,14 @@ describe('the StatefulSet of a pod', () => {
   /** The pods by their paths. */
   const pods = new Map<string, object>();
   const evictions: Promise<unknown>[] = [];
+  /** The clock of the pod is a day behind. */
+  const apiDate = new Date(Date.now() + 86_400_000);
   const server = createServer({ cert: certificate, key }, (request, response) => {
     const { method, url = '', headers } = request;
     const isEviction = method === 'POST' && url === '/api/v1/namespaces/shop/pods/quorate-1/eviction';
     if (isEviction) evictions.push(json(request));
-    if (headers.authorization !== 'Bearer secret') response.writeHead(401).end();
+    if (headers.authorization !== 'Bearer secret')
+      response.writeHead(401, { date: apiDate.toUTCString() }).end();
     else if (isEviction || url === '/apis/apps/v1/namespaces/shop/statefulsets/quorate') {
       response.writeHead(answer.status).end(JSON.stringify(answer.body));
     } else response.writeHead(pods.has(url) ? 200 : 404).end(JSON.stringify(pods.get(url)));
@@ -80,7 +83,7 @@ describe('the StatefulSet of a pod', () => {
     context.after(() => writeFile(file, 'secret'));
     const tokenWith = (claims: object) =>
       `e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.x`;
-    const nowSeconds = Math.floor(Date.now() / 1_000);
+    const nowSeconds = Math.floor(apiDate.getTime() / 1_000);
     for (const token of [tokenWith({ exp: nowSeconds + 3_600 }), tokenWith({}), 'opaque']) {
       await writeFile(file, token);
       await assert.rejects(quorate().stopOf('quorate-0'), AccessDenied);
