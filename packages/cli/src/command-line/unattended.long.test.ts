@@ -167,6 +167,13 @@ test('a lock whose output is piped outlives a hangup with its reader, or visibly
   assert.equal(await hangUpLock((lock) => `nohup ${lock} | cat`, 'sleep 2'), 'finished\n');
 });
 
+test('a lock outlives a hangup, its reader and its runner if that runner ignores SIGHUP', {
+  skip,
+}, async () => {
+  const job = (lock: string) => `(trap "" HUP; ${lock} & until [ -e leave ]; do sleep 0.1; done) | cat`;
+  assert.equal(await hangUpLock(job, 'sleep 2; touch leave; sleep 2'), 'finished\n');
+});
+
 test('a lock ends with its terminal, although its runner waits for it', {
   skip: skip || !existsSync('/usr/bin/script'),
 }, async () => {
