@@ -108,7 +108,20 @@ describe('releases of the Helm chart', { skip: missingKubernetes || missingRelea
     }
   });
 
-  test('an installed application gets the Secret, but never a second one for the same volumes', async () => {
+  test('two dependencies that bring the chart with equal values share one cluster', async () => {
+    await enter('shared');
+    const path = await application(chart);
+    for (const name of ['cart', 'stock']) {
+      await cp(chart, join(path, 'charts', name, 'charts/quorate'), { recursive: true });
+      const description = { apiVersion: 'v2', name, version: '1.0.0' };
+      await writeFile(join(path, 'charts', name, 'Chart.yaml'), JSON.stringify(description));
+    }
+    await deploy(path);
+    await pod('shop-quorate-0');
+    await assert.rejects(deploy(path, '--set cart.quorate.replicas=5'), /both have the name shop-quorate/);
+  });
+
+  test('an installed application gets the Secret, but no upgrade makes a second one for the same volumes', async () => {
     await enter('added');
     await deploy(await application(chart));
     const path = await application(chart, { condition: 'quorate.enabled' });
@@ -122,9 +135,21 @@ describe('releases of the Helm chart', { skip: missingKubernetes || missingRelea
     await plane.request('DELETE', pathOf('secrets/shop-quorate-secret'));
     const refusal = /shop-quorate-secret is missing, but the volume claim data-shop-quorate-0/;
     await assert.rejects(deploy(path), refusal);
-    await shell('helm uninstall shop');
-    await assert.rejects(deploy(path), refusal);
     assert.equal(await get('secrets/shop-quorate-secret'), null);
+  });
+
+  test('an installation needs no right to volume claims, and replaces a deleted Secret', async () => {
+    await enter('narrow');
+    const kinds = 'secrets,svc,sa,sts,roles,rolebindings,pdb,netpol,pods,ns';
+    await shell(`kubectl -n narrow create role ci --verb='*' --resource=${kinds}`);
+    await shell('kubectl -n narrow create rolebinding ci --role=ci --user=ci');
+    await deploy(chart, '--kube-as-user=ci');
+    await pod('shop-quorate-0');
+    await deploy(chart, '--kube-as-user=ci');
+    await shell('helm uninstall shop');
+    await plane.request('DELETE', pathOf('secrets/shop-quorate-secret'));
+    await deploy(chart);
+    assert.notEqual(await get('secrets/shop-quorate-secret'), null);
   });
 
   test('an installation on a prepared claim gets a Secret, and its notes warn of a missing tag', async () => {

@@ -5,10 +5,10 @@ of a list. It is a hook, so that no later upgrade, rollback or uninstall touches
 {{- $name := include "quorate.secret" . }}
 {{- if not .Values.clusterSecret.existingSecret }}
 {{- if and (not (lookup "v1" "Secret" .Release.Namespace $name)) (lookup "v1" "ServiceAccount" .Release.Namespace "") }}
-{{- range until 9 }}
+{{- /* Only an upgrade looks for claims. The role of an installer may lack that right, and a forbidden lookup fails the release. */}}
+{{- range .Release.IsUpgrade | ternary 9 0 | until }}
 {{- $claim := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" (include "quorate.name" $) .) }}
-{{- /* A StatefulSet labels the claims that it makes. Others may have been prepared for this installation. */}}
-{{- if and $claim (or $.Release.IsUpgrade (dig "metadata" "labels" "app.kubernetes.io/name" "" $claim)) }}
+{{- if $claim }}
 {{- fail (printf "the Secret %s is missing, but the volume claim %s exists, and a new secret would lock out the clients of its cluster. Bring the Secret back, or name yours in clusterSecret.existingSecret. If it is lost, or there never was one, run: quorate secret create cluster.secret && kubectl create secret generic %s --namespace %s --from-file=cluster.secret" $name $claim.metadata.name $name $.Release.Namespace) }}
 {{- end }}
 {{- end }}
