@@ -5,7 +5,7 @@ import { type LeaderTerm, openMember } from 'quorate';
 // Start it as `service.ts NAME DATA-DIRECTORY a=HOST:PORT b=HOST:PORT c=HOST:PORT` on each host.
 const [name = '', dataDir = '', ...addresses] = process.argv.slice(2);
 const members = Object.fromEntries(addresses.map((address) => address.split('=')));
-await using member = await openMember({ dataDir, name, members });
+const member = await openMember({ dataDir, name, members });
 
 async function count({ signal, held }: LeaderTerm): Promise<void> {
   while (!signal.aborted) {
@@ -20,3 +20,4 @@ async function count({ signal, held }: LeaderTerm): Promise<void> {
 const candidacy = await member.client.lead('counter', count, { value: name, ttlSeconds: 3 });
 await Promise.race([once(process, 'SIGTERM'), once(process, 'SIGINT')]);
 await candidacy.close();
+await member.close();

@@ -31,10 +31,11 @@ test('an order that is placed twice is announced once, also if the receiver fail
       if (errors.length < 3) throw new Error('the receiver is down');
       sent.push(text);
     };
-    await using _relay = await startRelay(client, send, { onError: (error) => errors.push(error) });
+    const relay = await startRelay(client, send, { onError: (error) => errors.push(error) });
     const placed = await Promise.all([placeOrder(client, '1', 'tea'), placeOrder(client, '1', 'tea')]);
     assert.deepEqual(new Set(placed), new Set([false, true]));
     await cluster.until(async () => (await client.count({ prefix: 'outbox/' })) === 0);
     assert.deepEqual(sent, ['tea was ordered']);
+    await relay.close();
   });
 });

@@ -1,7 +1,7 @@
 // Three processes share a job, which runs on one of them each time. Start them in three terminals, as a, b and c, and kill
 // any of them: the job goes on.
 //
-//     node --conditions=quorate-source examples/scheduler/main.ts a
+//     node main.ts a
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { openMember } from 'quorate';

@@ -12,7 +12,7 @@ import { Server } from 'socket.io';
 /*
  * Start it three times, as a, b and c, each with a port for HTTP and all with the same secret:
  *
- *   SESSION_SECRET=... main.ts a 8001 ./data/a a=127.0.0.1:7101 b=127.0.0.1:7102 c=127.0.0.1:7103
+ *   SESSION_SECRET=... node main.ts a 8001 ./data/a a=127.0.0.1:7101 b=127.0.0.1:7102 c=127.0.0.1:7103
  *
  * Open /visit at any of them, kill any one, and go on at another. A real service asks for a login before /settings.
  */
@@ -28,7 +28,7 @@ const members = Object.fromEntries(addresses.map((address) => address.split('=')
 const secret = process.env['SESSION_SECRET'];
 if (secret === undefined) throw new Error('set SESSION_SECRET, to the same text for all processes');
 
-await using member = await openMember({
+const member = await openMember({
   dataDir,
   name,
   members,
@@ -37,7 +37,7 @@ await using member = await openMember({
 const { client } = member;
 
 // The first call waits until a second process has started.
-await using greeting = await client.live('settings/greeting', { timeoutMs: 120_000 });
+const greeting = await client.live('settings/greeting', { timeoutMs: 120_000 });
 
 const app = express();
 app.use(rateLimit({ windowMs: 86_400_000, limit: 1_000, store: new QuorateRateLimitStore({ client }) }));
@@ -66,3 +66,5 @@ console.log(`${name} serves http://127.0.0.1:${port}/visit`);
 await new Promise((resolve) => process.once('SIGINT', resolve).once('SIGTERM', resolve));
 await job.close();
 await io.close();
+await greeting.close();
+await member.close();

@@ -2,7 +2,7 @@
  * Starts a member and four worker processes, and gives them three tasks. One succeeds, one needs a retry, and one
  * kills three workers before the fourth gives it up. It takes no input, and ends by itself:
  *
- *     npx node --conditions=quorate-source examples/work-queue/main.ts
+ *     node main.ts
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

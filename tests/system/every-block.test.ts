@@ -43,10 +43,12 @@ test('the programs for users need only the package quorate, and no syntax that N
     [/(^|[;({])\s*(await\s+)?using\s+[\w$]+\s*(=|of\b)/m, 'Node.js 22 has no `using`: call close()'],
     [/['"]@quorate\//, 'users install only `quorate`: import from that'],
   ] as const;
-  const faults = userPages.flatMap((page) =>
-    codeBlocksOf(page).flatMap(({ code, line }) =>
-      rules.filter(([pattern]) => pattern.test(code)).map(([, remedy]) => `${page}:${line}: ${remedy}`),
-    ),
+  const programs = [
+    ...userPages.flatMap((page) => codeBlocksOf(page).map(({ code, line }) => [`${page}:${line}`, code])),
+    ...globSync('examples/*/*.ts', { cwd: root }).map((file) => [file, read(file)]),
+  ];
+  const faults = programs.flatMap(([where, code]) =>
+    rules.filter(([pattern]) => pattern.test(code)).map(([, remedy]) => `${where}: ${remedy}`),
   );
   assert.deepEqual(faults, []);
 });

@@ -1,12 +1,14 @@
 /** Installs the packed package `quorate` as its users do, outside of the checkout. */
 import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { succeed } from './harness/command.ts';
 import { checkConsole, checkManual, FirstSteps, supportedRuntimes } from './harness/first-steps.ts';
 import { Guide } from './harness/guide.ts';
 import { type InstalledPackage, installPackage } from './harness/installed-package.ts';
+import { runtime } from './harness/runtimes.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -35,6 +37,14 @@ for (const name of supportedRuntimes) {
     assert.equal(await steps.runExample(packed, name), 'hello\n');
   });
 }
+
+test('the examples are whole, and one runs on node22 as their page says', async () => {
+  const guide = new Guide('examples/README.md', packed.project);
+  const path = `PATH='${dirname(await runtime('node22'))}':$PATH`;
+  assert.match(await guide.succeeds(`${path}\n${guide.block('cp -R')}`), /pass [1-9]/);
+  const sources = (cwd: string): string[] => globSync('**/*.ts', { cwd }).sort();
+  assert.deepEqual(sources(join(packed.project, 'quorate-examples')), sources(join(root, 'examples')));
+});
 
 test('it has the manual', () => checkManual(packed.project));
 

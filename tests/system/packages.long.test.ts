@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -185,6 +186,8 @@ async function readJson<Value>(path: string): Promise<Value> {
 }
 
 test('every published package has files and types where its manifest says', async () => {
+  // These are a part of the manual.
+  const exampleTests = globSync('examples/*/*.test.ts', { cwd: root }).sort();
   for (const [path, manifest] of packages) {
     const file = packed.get(path) ?? '';
     const names = (await run(root, 'tar', ['-tf', file])).stdout.replaceAll(/^package\//gm, '').split('\n');
@@ -192,7 +195,7 @@ test('every published package has files and types where its manifest says', asyn
     assert.equal(engines.node, path === '.' ? '>=20' : '^22.18.0 || >=24');
     assert.ok(names.includes('LICENSE') && names.includes('README.md'), `${path}: ${names.join()}`);
     const tests = names.filter((name) => /\.test\.|\/testing\//.test(name));
-    assert.deepEqual(tests, []);
+    assert.deepEqual(tests.sort(), path === '.' ? exampleTests : []);
     await run(root, join(root, 'node_modules/.bin/publint'), ['run', file, '--strict']);
     // All are ES modules, which CommonJS can load, too. So do not ask for a second build in its format.
     const options = ['--profile=esm-only', '--format=ascii'];
