@@ -40,6 +40,10 @@ function decide(answers: Record<string, Description>, more: Partial<StartFacts> 
     ...more,
   });
   if (decision.kind === 'refuse') return decision.code;
+  if (decision.kind === 'wait') {
+    const remembered = Object.entries(decision.remember ?? {}).map(([name, value]) => `${name} ${value}`);
+    return ['wait', ...remembered].join(', ');
+  }
   if (decision.kind !== 'apply') return decision.kind;
   return `${decision.admission.becomesVoter ? 'voter' : 'learner'} for ${decision.admission.replaces}`;
 }
@@ -136,7 +140,7 @@ test('a member that is told to be new bootstraps nothing beside a cluster that a
   assert.equal(decide({}, { ...told, asked }), 'not-added');
 
   assert.equal(decide({ b: other(running([b], [successor])) }, told), 'join');
-  assert.equal(decide({ b: other(running([b, c], [successor])) }, told), 'wait');
+  assert.equal(decide({ b: other(running([b, c], [successor])) }, told), 'wait, isAdded true');
   // An initial member that starts late takes its id, also beside a member with a wrong list.
   const begun = { ...running([a, b, c]), started: [b.id] };
   assert.equal(decide({ b: begun, c: other(running([c])) }, told), 'bootstrap');
@@ -240,7 +244,19 @@ for (const [rule, answers, facts, expected] of [
   ['backup: wait-for-backup', allEmpty, { ...failing(20_000), waitsForBackup: true }, 'wait'],
   ['backup: found, and no other member', {}, { ...found, ...alone }, 'backup-exists'],
   ['backup: found, and a member is silent', { b: empty }, { ...found, ...told }, 'wait'],
-  ['backup: found, and the others must hear it', allEmpty, { ...found, refusedInRound: 4 }, 'wait'],
+  ['backup: found, and all are empty', allEmpty, found, 'wait, refusedInRound 7'],
+  [
+    'backup: found, and the others must hear it',
+    allEmpty,
+    { ...found, refusedInRound: 4 },
+    'wait, refusedInRound 4',
+  ],
+  [
+    'backup: found, and the others have begun since',
+    { b: begun, c: empty },
+    { ...found, ...early, refusedInRound: 3 },
+    'wait, refusedInRound null',
+  ],
   ['backup: found, and the others have heard it', allEmpty, { ...found, refusedInRound: 3 }, 'backup-exists'],
   ['backup: found, and the others have refused', {}, { ...found, refusedInRound: 3 }, 'backup-exists'],
 ] as const) {
