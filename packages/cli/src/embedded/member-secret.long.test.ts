@@ -91,6 +91,24 @@ test('a member without an address does not grow into another cluster, and its ad
   assert.equal((await advised.client.get('key', patient))?.text(), 'value');
 });
 
+test('a member that may not take its address says which user it needs', async () => {
+  await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-secret-'));
+  const [dataDir, password, base] = [directory.path, 'password', await freePortRange(2)];
+  await using first = await openMember({ dataDir });
+  for (const name of ['root', 'app']) await first.client.users.add(name, { ...patient, password });
+  await first.client.users.grantRole('root', 'root', patient);
+  await first.client.authentication.enable(patient);
+  await first.close();
+  const members = { default: `127.0.0.1:${base}`, b: `127.0.0.1:${base + 1}` };
+  const growing = { dataDir, name: 'default', members, clusterSecret: ClusterSecret.create().reveal() };
+  await assert.rejects(openMember({ ...growing, user: { name: 'app', password } }), {
+    code: 'permission-denied',
+    message: /must change its address to https:.* a user that has the role root/,
+    stack: /must change its address/,
+  });
+  await (await openMember({ ...growing, user: { name: 'root', password } })).close();
+});
+
 test('neither errors nor the configuration show what was given as the secret', async () => {
   await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-secret-'));
   const line = ClusterSecret.create().reveal();

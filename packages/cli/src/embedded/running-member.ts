@@ -1,4 +1,4 @@
-import type { QuorateClient } from '@quorate/client';
+import { type QuorateClient, QuorateError } from '@quorate/client';
 import { adviceOf, canonicalUrl } from '@quorate/protocol/internal';
 import { type RunningServer, ServerError } from '@quorate/server';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
@@ -125,8 +125,14 @@ async function settleAddress(
   const { memberId, configuration } = server.status();
   const [own, ...others] = configuration.addresses;
   if (own?.id !== memberId || others.length > 0) return;
-  if (own.peerUrls.map(canonicalUrl).join() !== peerUrls.join())
-    await client.updateMember(memberId, peerUrls);
+  if (own.peerUrls.map(canonicalUrl).join() === peerUrls.join()) return;
+  await client.updateMember(memberId, peerUrls).catch((error: unknown) => {
+    if (!(error instanceof QuorateError && error.code === 'permission-denied')) throw error;
+    const { message, stack = '' } = error;
+    error.message += `: this member must change its address to ${peerUrls.join()}, so open it once with a user that has the role root`;
+    error.stack = stack.replace(message, () => error.message);
+    throw error;
+  });
 }
 
 /** The others would bootstrap a cluster of their own, without the data of this member. */
