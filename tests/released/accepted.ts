@@ -287,7 +287,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     },
   },
   {
-    releases: ['0.3.0', '0.4.0'],
+    releases: ['0.4.0'],
     file: 'migrate/later-writes.test.ts',
     kind: 'no-promise',
     reason: 'The test constructs an internal class, which has another name now.',
@@ -303,10 +303,22 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     kind: 'wrong-result',
     reason:
       'The deletion of a key with a TTL is a write that the migration would lose, but it could only be warned of. ' +
-      'It is now a failure, as in 0.2.0.',
+      'It is now a failure, as in 0.2.0. The test also constructs an internal class, which has another name now.',
     tests: {
       'the deletion of a key with a TTL does not pass as an expiry': [
         { replace: "'warning'", with: "'failure'" },
+        { replace: 'new Side(', with: "new (await import('./cluster-reader.ts')).ClusterReader(" },
+      ],
+    },
+  },
+  {
+    releases: ['0.3.0'],
+    file: 'client/src/calls/write-order.test.ts',
+    kind: 'no-promise',
+    reason: 'The test spies on the internal class `WriteTicket`, whose file has moved.',
+    tests: {
+      'many ranges are not all compared with each other, and keep their order': [
+        { replace: 'WriteTicket.', with: "(await import('../sessions/write-ticket.ts')).WriteTicket." },
       ],
     },
   },

@@ -1,7 +1,7 @@
 /** Each occurrence of `replace` in the text of one test becomes `with`. */
 export type Amendment = { readonly replace: string; readonly with: string };
 
-/** Tests of some releases that fail today as they were written. */
+/** Tests of some releases that fail today as they were written. A test has one entry for each release. */
 export type AcceptedDifference = {
   readonly releases: readonly string[];
   /** The end of the file's path in those releases. */
