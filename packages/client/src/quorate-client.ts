@@ -463,7 +463,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
 
   /**
    * Keeps a key present until the result is closed or the process dies, and puts it back after a lost lease, a deletion or a
-   * restore. A second call with another value replaces the first. Calls with the same value keep the key until all are closed.
+   * restore. A second call with another value replaces the first. Up to 100 calls with the same value keep the key until all are closed.
    * See docs/guides/service-discovery.md.
    *
    * Resolves when the key is in place or the cluster cannot be reached: `ready` waits for the key. Rejects if the cluster refuses

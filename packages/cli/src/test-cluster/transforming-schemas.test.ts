@@ -329,15 +329,38 @@ test('the runs of a schema do not grow with the keys of a record', async () => {
   assert(runs < 40, `${runs} runs`);
 });
 
-test('a default that is derived from another field takes many runs only once', async () => {
+test('a default that is derived from another field takes many runs only at first', async () => {
   await using cluster = await openTestCluster({ members: 1 });
   let runs = 0;
   const schema = z
     .object({ title: z.string(), slug: z.string().optional() })
     .refine(() => (runs += 1))
     .transform(({ title, slug = title.toLowerCase() }) => ({ title, slug }));
-  await cluster.client.values('', schema).put('k', { title: 'A' });
+  for (let n = 0; n < 8; n += 1) await cluster.client.values('', schema).put('k', { title: `A${n}` });
   runs = 0;
   await cluster.client.values('', schema).put('k', { title: 'B' });
   assert(runs <= 5, `${runs} runs`);
+});
+
+test('a constant default in one branch of a union does not hide a generated one in another', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  let calls = 0;
+  const view = cluster.client.values(
+    '',
+    z.discriminatedUnion('kind', [
+      z.object({ kind: z.literal(1), group: z.string().default('none') }),
+      z.object({ kind: z.literal(2), group: z.string().default(() => (++calls < 10 ? 'a' : 'b')) }),
+    ]),
+  );
+  await view.put('k', { kind: 1 });
+  await view.put('k', { kind: 2 });
+  assert.deepEqual(await cluster.client.values('').get('k'), { kind: 2, group: 'a' });
+});
+
+test('a constant default is left out beside one of its name that reads the clock and rarely changes', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const from = z.object({ year: z.number().default(() => new Date().getFullYear()) });
+  const to = z.object({ year: z.number().default(9999) });
+  await cluster.client.values('', z.object({ from, to })).put('k', { from: {}, to: {} });
+  assert.match((await cluster.client.get('k'))!.value.toString(), /^{"from":{"year":\d+},"to":{}}$/);
 });

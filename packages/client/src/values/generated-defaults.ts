@@ -29,13 +29,20 @@ type Write = {
 
 /** A random choice between two values looks constant in this many runs once in a million times. */
 const runsMax = 20;
+/** A default that has been another constant in so many writes is derived from other fields, and is spared those runs. */
+const derivedMin = 8;
 const knownMax = 256;
 const dayMs = 24 * 60 * 60 * 1000;
 /** No schema of an id or a time accepts this. */
 const misfit = [{}];
 
-/** What is known of a schema's defaults: the labels and names of constant ones, and the labels of generated ones. Finding that out takes many runs. */
-type Known = { readonly constant: Set<string>; readonly generated: Set<string> };
+/** What is known of a schema's defaults: the labels of constant and of generated ones. Finding that out takes many runs. */
+type Known = {
+  readonly constant: Set<string>;
+  readonly generated: Set<string>;
+  /** By depth and name, the writes in which a field has had a new value that was constant. */
+  readonly derived: Map<string, number>;
+};
 const knownOf = new WeakMap<object, Known>();
 
 /**
@@ -44,7 +51,7 @@ const knownOf = new WeakMap<object, Known>();
  */
 export async function completeDefaults(schema: object, write: Write): Promise<Completion> {
   const { given, first } = write;
-  const known = knownOf.get(schema) ?? { constant: new Set(), generated: new Set() };
+  const known = knownOf.get(schema) ?? { constant: new Set(), generated: new Set(), derived: new Map() };
   knownOf.set(schema, known);
   const filled = differences(given, first.output).filter(
     (path) =>
@@ -100,15 +107,17 @@ async function generatedAmong(write: Write, paths: readonly Path[], known: Known
   const constant = new Set(steady);
   // Each key of a record is another name, so they are tried together first.
   if (steady.length > 0 && (await readsChangingSource(write, steady)))
-    for (const group of byName(steady))
+    for (const group of steady.length <= runsMax ? steady.map((path) => [path]) : byName(steady))
       if (await readsChangingSource(write, group)) for (const path of group) constant.delete(path);
-  // A default that is derived from other fields has a new label in each write, but needs the many runs only once.
-  const untried = [...constant].filter((path) => !known.constant.has(nameOf(path)));
+  const untried = [...constant].filter((path) => (known.derived.get(nameOf(path)) ?? 0) < derivedMin);
   // Only a schema that awaits can have read the clock unseen. The others need not wait for it.
   for (const path of await varying(write, untried, write.isAsync)) constant.delete(path);
   for (const path of steady) {
     remember(constant.has(path) ? known.constant : known.generated, labelOf(output, path));
-    if (constant.has(path)) remember(known.constant, nameOf(path));
+  }
+  for (const name of new Set([...constant].map(nameOf))) {
+    if (known.derived.size >= knownMax) known.derived.clear();
+    known.derived.set(name, (known.derived.get(name) ?? 0) + 1);
   }
   return paths.filter((path) => !constant.has(path));
 }
@@ -140,9 +149,8 @@ function hasRecentTime(tree: unknown): boolean {
   return typeof tree === 'string' && /^\d{4}-\d\d-\d\d/.test(tree) && isRecent(Date.parse(tree));
 }
 
-/** The whole path, without the indexes of arrays. */
 function nameOf(path: Path): string {
-  return path.map((name) => lastName([name])).join('.');
+  return `${path.length} ${lastName(path)}`;
 }
 
 function remember(known: Set<string>, text: string): void {
