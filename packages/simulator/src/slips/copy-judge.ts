@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { standingStaleReports } from '@quorate/kv/internal';
 import { type Input, membersOf, type Output, type RaftCore } from '@quorate/raft';
 import { type Replica, ReplicaError } from '@quorate/replica';
@@ -5,6 +6,7 @@ import { type Identity, StorageError } from '@quorate/storage';
 import { Branches } from '../checkers/branches.ts';
 import { CoreInvariants } from '../checkers/core-invariants.ts';
 import type { RunObserver } from '../cluster/run-observer.ts';
+import type { Life } from '../host/life.ts';
 import {
   areApart,
   bootstrap,
@@ -13,6 +15,7 @@ import {
   type LogPosition,
   repeatTerm,
 } from './log-position.ts';
+import type { RestoredSpan } from './slip-backup.ts';
 import type { ClientWatcher } from './slip-client.ts';
 import type { SlipHost, VolumeWatcher } from './slip-host.ts';
 import { holdingOf, isDiskFailure, type JudgedFigures, noteMembers, writesIn } from './slip-judge.ts';
@@ -26,7 +29,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
   /** The last entry that was committed before the first copy was mounted. */
   realEnd: LogPosition = { leadership: bootstrap, index: 0 };
   /** The writes that the operator has seen in the backup. */
-  backedUp: ReadonlySet<string> = new Set();
+  backedUp: readonly RestoredSpan[] = [];
   /** The latest read that lacked a write which a member or the backup could prove. */
   staleRead: { readonly atUs: number; readonly what: string } | null = null;
   readonly #world: SlipWorld;
@@ -41,8 +44,8 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
   /** The entries by which any volume has applied a write. */
   readonly #appliedEntries: LogPosition[] = [];
   readonly #stops = { 'other-history': new Set<Volume>(), damaged: new Set<Volume>() };
-  /** For each volume, the writes that were acknowledged when its member last started. */
-  readonly #earlierWrites = new Map<Volume, ReadonlySet<string>>();
+  /** For each process, the writes that were acknowledged when its member started. */
+  readonly #earlierWrites = new Map<Life, ReadonlySet<string>>();
   readonly #reportIds = new Set<string>();
   /** When a host last got another volume. Null before the slip. */
   #changedAtUs: number | null = null;
@@ -108,7 +111,7 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
           .flatMap((host) => (host.volume === null ? [] : this.recordOf(host.volume)))
           .filter(({ writes, memberId }) => writes.has(key) && members.some((id) => id === memberId));
         if (this.#changedAtUs === null || holders.length * 2 > members.length) this.#fail('branches', what);
-        if (this.#isProvenByBackup(key) || holders.some(({ isSetBack }) => !isSetBack))
+        if (this.#isProvenByBackup(key, holding.keys) || holders.some(({ isSetBack }) => !isSetBack))
           this.staleRead = { atUs: kernel.nowUs, what };
       }
     };
@@ -118,7 +121,8 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     const record = this.recordOf(volume);
     record.memberId = owner.memberId;
     this.#met.set(volume, new Map());
-    this.#earlierWrites.set(volume, new Set(this.timelines.acknowledged));
+    assert(host.life !== null);
+    this.#earlierWrites.set(host.life, new Set(this.timelines.acknowledged));
     let leader = bootstrap;
     let observedIndex = 0;
     const observer: RunObserver = {
@@ -163,12 +167,20 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
     this.#records.set(volume, new VolumeRecord());
   }
 
-  /** A leader takes what others have uploaded while it ran for the writes of a copy that runs beside its cluster. */
-  #isProvenByBackup(key: string): boolean {
-    const leaders = this.#hosts.flatMap(({ member, volume }) =>
-      member?.core?.role === 'leader' ? (volume ?? []) : [],
+  /**
+   * A leader takes what others have uploaded while it ran for the writes of a copy that runs beside its cluster. If it begins a later
+   * chain for the branch that serves, its successors continue that one.
+   */
+  #isProvenByBackup(key: string, served: readonly string[]): boolean {
+    const proof = this.backedUp.findLast(({ writes }) => writes.includes(key));
+    if (proof === undefined) return false;
+    const leaders = this.#hosts.flatMap(({ member }) =>
+      member?.core?.role === 'leader' ? (member.life ?? []) : [],
     );
-    return this.backedUp.has(key) && leaders.every((volume) => this.#earlierWrites.get(volume)?.has(key));
+    const predecessors = this.backedUp
+      .filter(({ chain, writes }) => chain > proof.chain && writes.every((each, at) => served[at] === each))
+      .flatMap(({ beganBy }) => beganBy ?? []);
+    return [...leaders, ...predecessors].every((life) => this.#earlierWrites.get(life)?.has(key) !== false);
   }
 
   /** The leader that this step shows, if any. */

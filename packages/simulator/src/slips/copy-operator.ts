@@ -98,7 +98,7 @@ export class CopyOperator {
   async #awaitNoStaleReads(): Promise<void> {
     const { world, judge, client, backup } = this.#parts;
     client.isWriting = false;
-    judge.backedUp = (await backup?.writes()) ?? new Set();
+    judge.backedUp = (await backup?.spans()) ?? [];
     await this.#control.pause([quietMs]);
     await this.#control.until(
       () => `the cluster stops: ${judge.staleRead?.what}`,

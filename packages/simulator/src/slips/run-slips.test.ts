@@ -106,3 +106,14 @@ test('old copies of all volumes stop for a backup that is ahead', async () => {
   const { story } = await run({ ...oldCopies, back: [], keeps: 'real', hasBackup: true });
   assert.match(story, /alarm STALE: the cluster serves nothing, because the backup/);
 });
+
+test('a leader takes uploads for those of a clone and begins a chain, and a successor that has started later serves on', async () => {
+  const trace = new Trace(new Kernel(), 'story');
+  const plan = drawPlan(911000122, {});
+  const { violation } = await runSlips(plan, plan.slips!, trace);
+  assert.equal(violation, null, violation?.explanation);
+  assert.match(
+    trace.lines.join('\n'),
+    /starts n2 with the volume real-n2.*another cluster with the same id has written.*n3 +begins the backup chain.*n2 +now leader.*STALE is cleared.*keeps the data/s,
+  );
+});

@@ -23,6 +23,13 @@ const forkObserver: typeof strictObserver = {
   },
 };
 
+/** The writes at the end of a span, and the process that has begun its chain. */
+export type RestoredSpan = {
+  readonly chain: string;
+  readonly writes: readonly string[];
+  readonly beganBy: Life | undefined;
+};
+
 /** The one bucket to which the members of all timelines upload, because all have the same options. */
 export class SlipBackup {
   readonly bucket: SimulatedBucket;
@@ -80,9 +87,15 @@ export class SlipBackup {
     return ends.some(({ own }) => writes.every((key) => own.includes(key)));
   }
 
-  /** The writes that any restore gives. */
-  async writes(): Promise<ReadonlySet<string>> {
-    return new Set((await this.#ends()).flatMap(({ own }) => own));
+  /** What the restores give, in the order of their chains. */
+  async spans(): Promise<readonly RestoredSpan[]> {
+    return (await this.#ends())
+      .toSorted((one, other) => one.chain.localeCompare(other.chain))
+      .map(({ chain, own }) => ({
+        chain,
+        writes: own,
+        beganBy: this.bucket.changes.find(({ name }) => parseObjectName(name)?.chain === chain)?.life,
+      }));
   }
 
   /** If several timelines of a cluster id have writes in the bucket, the operator must be asked to choose. */
@@ -106,14 +119,16 @@ export class SlipBackup {
     return openMemoryReader(this.bucket.content, { ...filter, nowMs });
   }
 
-  async #ends(): Promise<readonly { readonly clusterId: bigint; readonly own: readonly string[] }[]> {
+  async #ends(): Promise<
+    readonly { readonly clusterId: bigint; readonly chain: string; readonly own: readonly string[] }[]
+  > {
     const ends = [];
     for (const chain of (await readCatalog(this.bucket.content)).chains) {
       for (const span of chain.spans) {
         const name = `${chain.chain} at entry ${span.end.index}`;
         const own = this.#restored.get(name) ?? (await this.#restore(name, chain, span));
         this.#restored.set(name, own);
-        ends.push({ clusterId: chain.clusterId, own });
+        ends.push({ clusterId: chain.clusterId, chain: chain.chain, own });
       }
     }
     return ends;
