@@ -1,7 +1,6 @@
 import type { LogIndex, SnapshotDescription } from '@quorate/raft';
 import type { SnapshotDraft } from '@quorate/storage';
 import { ReplicaError } from '../replica-error.ts';
-import { PeerRefused } from '../peers/peer-call.ts';
 import { pause } from '../pause.ts';
 import type { SnapshotDriver } from './snapshot-driver.ts';
 
@@ -9,7 +8,7 @@ export type MadeSnapshot = { readonly description: SnapshotDescription; readonly
 
 /** Wants to read a snapshot before it is complete. */
 export interface DraftReader {
-  /** Takes a file whose beginning is on the disk, and closes it later. */
+  /** Takes a file whose beginning is on the disk, and closes it later. If this throws, the snapshot is given up. */
   drafted(draft: SnapshotDraft): void;
 }
 
@@ -28,8 +27,7 @@ export class SnapshotMaker {
   /**
    * Makes a snapshot, or waits for the one that is being made. When it resolves the file is complete and durable.
    * Rejects with a StorageError: then there is no file, and it may be tried again; or with `stopped`.
-   * `reader` gets the file meanwhile, unless that is complete after a write or two. If the log no longer continues it
-   * by then, it is given up with a PeerRefused.
+   * `reader` gets the file meanwhile, unless that is complete after a write or two.
    */
   async make(reader: DraftReader | null): Promise<MadeSnapshot> {
     this.#reader ??= reader;
@@ -69,12 +67,6 @@ export class SnapshotMaker {
           if (this.#reader !== null && writer.writtenBytes > 0) {
             this.#reader.drafted(await writer.openDraft());
             this.#reader = null;
-            // Such a file is never offered, and the next one would have to wait for its end.
-            if (description.index + 1 < this.#driver.log.firstIndex)
-              throw new PeerRefused(
-                'snapshot-gone',
-                'the log was compacted beyond the snapshot that was being written',
-              );
           }
           await pause(clock);
           this.#checkOpen();

@@ -7,7 +7,8 @@ import { SnapshotDirectory } from '@quorate/storage';
 import { MemoryDisk, MemoryFileSystem, Misread, zerosFrom } from '@quorate/storage/testing';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { silentLogger } from '../testing/silent-logger.ts';
-import type { MadeSnapshot } from './snapshot-maker.ts';
+import { type MadeSnapshot, SnapshotMaker } from './snapshot-maker.ts';
+import type { SnapshotDriver } from './snapshot-driver.ts';
 import { defaultTransferLimits } from '../options/snapshot-options.ts';
 import { SnapshotSource } from './snapshot-source.ts';
 
@@ -122,5 +123,55 @@ test('a file outlasts the next offer of the leader, for a member that gave up wh
   assert.equal(source.oldestIndex, 7);
   source.expire(clock.monotonicMs() + 4_000);
   assert.equal(source.isIdle, true);
+  await clock.settling(source.close());
+});
+
+/** A source and a real maker. While the first snapshot, of entry 7, begins, the log is compacted up to `firstIndex`. */
+async function compactedMeanwhile(firstIndex: number) {
+  const fileSystem = new MemoryFileSystem(new MemoryDisk({ random: seededRandom(1) }));
+  const directory = await SnapshotDirectory.open(fileSystem, '/snapshot');
+  const clock = new ManualClock();
+  const log = { firstIndex: 1 };
+  const snapshots: { appliedIndex: number; chunks: number; isClosed: boolean }[] = [];
+  const openSnapshot = () => {
+    const state = { appliedIndex: snapshots.length === 0 ? 7 : 20, chunks: 0, isClosed: false };
+    snapshots.push(state);
+    log.firstIndex = firstIndex;
+    function* stream() {
+      for (; state.chunks < 100; state.chunks++) yield Buffer.alloc(100);
+    }
+    return { ...state, threadFailure: null, stream, close: () => (state.isClosed = true) };
+  };
+  const transfer = { ...defaultTransferLimits, chunkMaxBytes: 100, windowChunks: 2 };
+  const driver = {
+    options: { clusterId: 7n, random: seededRandom(2), snapshots: { directory, transfer } },
+    core: { describeSnapshot: (index: number) => ({ index, term: toTerm(2), configuration }) },
+    store: { openSnapshot },
+    log,
+    clock,
+    logger: silentLogger,
+    nameOf: String,
+  } as unknown as SnapshotDriver;
+  const maker = new SnapshotMaker(driver);
+  const source = new SnapshotSource(driver, {
+    make: (_index, reader) => maker.make(reader ?? null),
+    released: () => undefined,
+  });
+  return { source, clock, snapshots, names: () => fileSystem.list('/snapshot') };
+}
+
+test('a draft that the log no longer continues is given up and leaves nothing, and the next one is offered', async () => {
+  const { source, clock, snapshots, names } = await compactedMeanwhile(9);
+  await assert.rejects(clock.settling(source.open(peer, 4, true)), /compacted beyond the snapshot/);
+  assert.ok(snapshots[0]!.chunks < 10 && snapshots[0]!.isClosed);
+  assert.deepEqual(await names(), []);
+  assert.equal(source.isIdle, true);
+  assert.equal((await clock.settling(source.open(peer, 4, true))).index, 20);
+  await clock.settling(source.close());
+});
+
+test('a draft is offered if the log begins right after it', async () => {
+  const { source, clock } = await compactedMeanwhile(8);
+  assert.equal((await clock.settling(source.open(peer, 4, true))).index, 7);
   await clock.settling(source.close());
 });

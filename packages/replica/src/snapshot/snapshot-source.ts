@@ -110,6 +110,14 @@ export class SnapshotSource implements DraftReader {
     const { random } = this.#driver.options;
     this.#serve(file, random.integer(2 ** 26) * 2 ** 26 + random.integer(2 ** 26));
     for (const resolve of this.#awaitingDraft.splice(0)) resolve();
+    // Such a file is never offered, and the next one would have to wait for its end. A compaction cannot be waiting
+    // for it too: compactions run one at a time, so none has passed a file that the current one needs.
+    if (!this.#isContinued(file.header.description.index)) {
+      throw new PeerRefused(
+        'snapshot-gone',
+        'the log was compacted beyond the snapshot that was being written',
+      );
+    }
   }
 
   /** A piece of a file that was offered. Rejects with a PeerRefused `snapshot-gone` if it is not kept any more. */
