@@ -63,6 +63,7 @@ export const optionsOf = {
   transact: new OptionNames<TransactOptions>(
     { attemptsMax: true, label: true, ...writeNames },
     {
+      // Without `held`: 0.5.0 had it here, and refused its near misses.
       added: ['label'],
       spellings: {
         attemptsMax: ['retries', 'maxRetries', 'maxAttempts'],
