@@ -91,7 +91,7 @@ class CrossingSearch {
             : segment === null
               ? []
               : this.#within(place, previous, segment);
-        for (const each of crossings) found.set(each.index, each);
+        for await (const each of crossings) found.set(each.index, each);
         previous = object;
       }
       const kind = end.wallMs <= this.#wallMs ? this.#after(place) : null;
@@ -101,9 +101,17 @@ class CrossingSearch {
     return [...found.values()].sort((a, b) => a.index - b.index).map((each) => this.#inChainOfItsTime(each));
   }
 
-  *#within(place: ChainSpan, previous: LogTimeMark, { entries, marks }: ReadSegment): Generator<Crossing> {
+  async *#within(
+    place: ChainSpan,
+    previous: LogTimeMark,
+    { entries, marks }: ReadSegment,
+  ): AsyncGenerator<Crossing> {
     let { wallMs } = previous;
     let followsCommand = false;
+    // A new leader calls its timestamp the first if it has not yet applied those of its predecessor.
+    const isVeryFirst = async (index: number): Promise<boolean> =>
+      entries.find(({ data }) => timestampIn(data) !== null)?.index === index &&
+      !(await this.#hasTimestamps(previous.index));
     for (const entry of entries) {
       if (entry.index <= previous.index || entry.data === null) continue;
       const next = timestampIn(entry.data);
@@ -113,7 +121,7 @@ class CrossingSearch {
         wallMs <= this.#wallMs &&
         // Before a step back, the clock may have gone on beyond the next timestamp.
         this.#wallMs < next.wallMs - Math.min(0, next.stepMs) &&
-        !(next.isFirst && followsCommand)
+        !(next.isFirst && followsCommand && (await isVeryFirst(entry.index)))
       ) {
         // The step was somewhere between the two. The clock ran before it and after it, so only the middle was certainly skipped.
         const isSkipped = next.wallMs - next.stepMs <= this.#wallMs && this.#wallMs < wallMs + next.stepMs;

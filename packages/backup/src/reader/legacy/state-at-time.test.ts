@@ -220,3 +220,37 @@ test('the first timestamps count even if the snapshot before them has a later na
     6,
   );
 });
+
+/** Segments of one write for each item. A number is a timestamp that calls itself the first. */
+function withFirsts(...parts: (number | null)[][]): ReturnType<typeof encodeSegment>[] {
+  const command = encodeCommand({
+    requestId: undefined,
+    body: { $case: 'markTimes', markTimes: { marks: [] } },
+  });
+  let [index, link, wallMs] = [5, 0, 1000];
+  return parts.map((part) => {
+    const marks = part.map((timeMs) => {
+      index += 1;
+      wallMs = timeMs ?? wallMs;
+      return { index, revision: index, wallMs, earliestMs: 0 };
+    });
+    const entries = marks.map(({ index, wallMs }, at) => ({
+      index,
+      term: 2,
+      data: part[at] === null ? command : withTimestamp(command, { wallMs, stepMs: 0, isFirst: true }),
+    }));
+    const segment = encodeSegment(chain, link, { entries, marks });
+    link = segment.object.link;
+    return segment;
+  });
+}
+
+test('a new leader that calls its timestamp the first does not hide those of its predecessor', async () => {
+  assert.equal(await revisionIn(withFirsts([2000, null, 5000]), []), 7);
+  assert.equal(await revisionIn(withFirsts([2000], [null, 5000]), []), 7);
+});
+
+test('the writes before the very first timestamp have no known time', async () => {
+  await assert.rejects(revisionIn(withFirsts([null, null, 5000]), []), { code: 'moment' });
+  await assert.rejects(revisionIn(withFirsts([null], [null, 5000]), []), { code: 'moment' });
+});
