@@ -21,7 +21,7 @@ export interface LogHolder {
 
 /** How long to wait after a snapshot that could not be written. */
 const retryMs = 10_000;
-/** While a follower fetches a snapshot the log stays behind it, unless it has grown to so many times the limit. */
+/** While a follower fetches a snapshot and catches up, the log stays behind it, unless it has grown to so many times the limit. */
 const heldMaxRatio = 4;
 /** With `followsState`, the parts of the state machine's size at which the log is compacted, and that its tail may take. */
 const dueStatePart = 1 / 8;

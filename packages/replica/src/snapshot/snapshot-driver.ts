@@ -20,6 +20,6 @@ export type SnapshotDriver = Pick<
   | 'fail'
 > & {
   readonly options: Pick<ReplicaOptions, 'clusterId' | 'random' | 'snapshots'>;
-  readonly core: Pick<RaftCore, 'commit' | 'snapshotIndex' | 'describeSnapshot' | 'needsSnapshot'>;
+  readonly core: Pick<RaftCore, 'commit' | 'snapshotIndex' | 'describeSnapshot' | 'needsSnapshot' | 'status'>;
   readonly applier: Pick<Applier, 'drop' | 'replaced'>;
 };

@@ -95,6 +95,27 @@ test('a follower that was away for long is sent a snapshot, and goes on after it
   assert.equal(back.store.digest(), leader.store.digest());
 });
 
+test('the log waits for a follower that lags right after its snapshot, but only for a time', async () => {
+  await using cluster = await ReplicaCluster.start({ ...options, transfer: { ...transfer, leaseMs: 3_000 } });
+  const leader = await cluster.awaitLeader();
+  const away = anotherThan(cluster, leader);
+  const firstAfterWrites = async (): Promise<number> => {
+    await write(cluster, leader, 40);
+    await cluster.clock.advance(300);
+    return leader.status().firstIndex;
+  };
+  await cluster.stop(away);
+  assert.ok((await firstAfterWrites()) > 20);
+  const back = await cluster.open(away);
+  await cluster.clock.until(() => back.status().appliedIndex === leader.status().appliedIndex);
+  assert.ok((await firstAfterWrites()) > 55, 'a follower that keeps up holds nothing');
+  const { lastIndex } = back.status();
+  await cluster.stop(away);
+  assert.equal(await firstAfterWrites(), lastIndex + 1);
+  await cluster.clock.advance(3_000);
+  assert.ok((await firstAfterWrites()) > lastIndex + 40);
+});
+
 test('a follower that was away for a while needs no snapshot', async () => {
   await using cluster = await ReplicaCluster.start(options);
   const leader = await cluster.awaitLeader();

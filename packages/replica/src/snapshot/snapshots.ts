@@ -36,6 +36,8 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
   readonly #source: SnapshotSource;
   readonly #receiver: SnapshotReceiver;
   readonly #offers: SnapshotOffers;
+  /** The followers that have just installed a snapshot, and until when the log waits for them. */
+  readonly #catchingUp = new Map<MemberId, MonotonicMs>();
   #isInstalling = false;
   /** Set when the state machine is to be replaced although it lacks nothing. */
   #replacement: { isHere: boolean } | null = null;
@@ -69,6 +71,7 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
       this.#driver.step({ type: 'snapshot-sent', peer, delivered: false });
     }
     this.#source.expire(nowMs);
+    for (const [peer, untilMs] of this.#catchingUp) if (untilMs <= nowMs) this.#catchingUp.delete(peer);
     if (!this.#isInstalling) {
       this.#compactor.check();
     }
@@ -109,8 +112,13 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
     return this.#compactor.idle();
   }
 
+  /** A follower needs the entries behind its snapshot also after the transfer. Without them it would need the next snapshot at once. */
   get neededAfter(): number | null {
-    return this.#source.oldestIndex;
+    let needed = this.#source.oldestIndex;
+    for (const { id, match } of this.#driver.core.status().peers) {
+      if (this.#catchingUp.has(id)) needed = Math.min(needed ?? match, match);
+    }
+    return needed;
   }
 
   async makeLatest(): Promise<MadeSnapshot> {
@@ -135,7 +143,9 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
 
   #heard(message: Message): void {
     if (message.type === 'snapshot-response' && this.#offers.answered(message.from)) {
+      const { clock, options } = this.#driver;
       this.#source.done(message.from);
+      this.#catchingUp.set(message.from, clock.monotonicMs() + options.snapshots.transfer.leaseMs);
       this.#driver.enqueue({ type: 'snapshot-sent', peer: message.from, delivered: true });
     }
   }
