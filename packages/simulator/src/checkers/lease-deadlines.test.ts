@@ -20,13 +20,21 @@ class Scene {
   readonly checker: LeaseDeadlines;
   pendingWrites = 0;
   isIsolated = false;
+  /** A voter that only the checker sees. */
+  otherVoter: 'none' | 'silent' | 'answers' = 'none';
   readonly #violations = collectViolations();
   readonly #store = Store.open(new MemoryEngine());
   #core: RaftCore = restoredCore(0, soloLog(0, []), { term: 1, commit: 1 });
   #nowMs = 0;
 
   constructor({ usesWallClock = false, clockRate = 1, faults = [] }: SceneOptions = {}) {
-    const plan = { clockRates: [clockRate], tickMs, faults, limits: { pendingProposalsMax: writesMax } };
+    const plan = {
+      clockRates: [clockRate],
+      tickMs,
+      electionTimeoutTicks: 30,
+      faults,
+      limits: { pendingProposalsMax: writesMax },
+    };
     this.checker = new LeaseDeadlines(this.#violations.report, plan, () => this.#nowMs * 1000);
     this.checker.memberStarted(member(0), this);
     this.#store.apply([{ index: 1, term: 1, data: null }]);
@@ -73,7 +81,12 @@ class Scene {
       const data = entry.kind === 'command' ? entry.data : null;
       this.#store.apply([{ index: entry.index, term: entry.term, data }]);
     }
-    this.checker.coreStepped(member(0), this.#core, input, output);
+    const from = member(1).id;
+    const voters = [member(0).id, ...(this.otherVoter === 'none' ? [] : [from])];
+    const seen = { state: this.#core.state, configuration: { voters } } as unknown as RaftCore;
+    this.checker.coreStepped(member(0), seen, input, output);
+    if (this.otherVoter === 'answers')
+      this.checker.coreStepped(member(0), seen, { type: 'message', message: { from } } as Input, output);
     if (output.persist !== null) this.#step({ type: 'persisted', batch: output.persist.batch });
   }
 }
@@ -164,3 +177,22 @@ test('gives the lease of a key its whole TTL under the next leader once a clock 
   assert.equal(scene.lead(10_000), null);
   assert.equal(scene.lead(1_500), 'lease-overdue');
 });
+
+for (const [when, usesWallClock, hasJumped, otherVoter, leftMs] of [
+  ['one election timeout for the clock of a silent voter', true, true, 'silent', 13_000],
+  ['no time for the clocks if all voters answer', true, true, 'answers', 10_000],
+  ['no time for the clocks if no key has a TTL', false, true, 'silent', 10_000],
+  ['no time for the clocks if they are right', true, false, 'silent', 10_000],
+] as const) {
+  test(`gives a new leader ${when}`, () => {
+    const scene = new Scene({
+      faults: hasJumped ? [{ kind: 'wall-clock-jump', atMs: 0, target: 0, byMs: -60_000 }] : [],
+    });
+    if (usesWallClock)
+      scene.write({ $case: 'leaseGrant', leaseGrant: { ID: 8n, TTL: 100, forKeys: true } }, 1_000);
+    scene.otherVoter = otherVoter;
+    scene.changeLeader(1_000);
+    assert.equal(scene.lead(leftMs), null);
+    assert.equal(scene.lead(1_500), 'lease-overdue');
+  });
+}

@@ -1,5 +1,5 @@
 import { decodeCommand, type Lease } from '@quorate/kv';
-import type { Entry, Input, Output, RaftCore } from '@quorate/raft';
+import type { Entry, Input, MemberId, Output, RaftCore } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
 import type { MemberIdentity, Report, RunObserver } from '../cluster/run-observer.ts';
 import type { RunPlan } from '../plan/plan.ts';
@@ -15,7 +15,7 @@ const roundsMax = 4;
 /** A new leader begins to count when it has applied its first entry, and has compared the clocks. */
 const startRounds = 2;
 
-type DeadlinePlan = Pick<RunPlan, 'clockRates' | 'tickMs' | 'faults' | 'limits'>;
+type DeadlinePlan = Pick<RunPlan, 'clockRates' | 'tickMs' | 'electionTimeoutTicks' | 'faults' | 'limits'>;
 type Member = Pick<Replica, 'store' | 'measures' | 'isIsolated'>;
 
 /** What a leader has to have counted of one lease. */
@@ -48,6 +48,8 @@ type Leadership = {
   countedMs: number;
   countedUntilUs: number;
   backlogSinceUs: number | null;
+  /** The silent voters for whose clocks it may wait, and until when. Null until it has applied its first entry. */
+  clockWait: { readonly voters: Set<MemberId>; readonly untilUs: number } | null;
 };
 
 /**
@@ -67,6 +69,7 @@ export class LeaseDeadlines implements RunObserver {
   readonly #precisionMs: number;
   readonly #clocksRightUntilUs: number;
   readonly #writesMax: number;
+  readonly #electionTimeoutUs: number;
   readonly #members = new Map<number, Member>();
   readonly #timers = new Map<bigint, Timer>();
   #leadership: Leadership | null = null;
@@ -77,6 +80,7 @@ export class LeaseDeadlines implements RunObserver {
     this.#nowUs = nowUs;
     this.#slowestRate = Math.min(1, ...plan.clockRates);
     this.#precisionMs = slotMs + plan.tickMs;
+    this.#electionTimeoutUs = (plan.tickMs * plan.electionTimeoutTicks * 1000) / this.#slowestRate;
     this.#writesMax = plan.limits.pendingProposalsMax;
     // A member cannot tell a leap or a long drift of its monotonic clock from a jump of the clock.
     const jumps = plan.faults.filter(({ kind }) => kind === 'wall-clock-jump' || kind === 'clock-leap');
@@ -96,7 +100,7 @@ export class LeaseDeadlines implements RunObserver {
     this.#timers.delete(id);
   }
 
-  coreStepped({ host }: MemberIdentity, core: RaftCore, input: Input, output: Output): void {
+  coreStepped({ host, id }: MemberIdentity, core: RaftCore, input: Input, output: Output): void {
     for (const entry of output.entriesToApply) this.#noteGrant(entry);
     const { role, term, log, commit } = core.state;
     const member = this.#members.get(host);
@@ -104,6 +108,12 @@ export class LeaseDeadlines implements RunObserver {
     const { store } = member;
     const leadership = this.#leadership?.term === term ? this.#leadership : this.#begin(term);
     this.#count(leadership, commit > store.appliedIndex);
+    if (leadership.clockWait === null && !store.isInstalling && store.appliedTerm === term) {
+      const mayWait = Iterator.from(store.leases()).some((lease) => this.#isClockUncertain(lease));
+      const voters = new Set(core.configuration.voters.filter((voter) => mayWait && voter !== id));
+      leadership.clockWait = { voters, untilUs: this.#nowUs() + this.#electionTimeoutUs };
+    }
+    if (input.type === 'message') leadership.clockWait?.voters.delete(input.message.from);
     const { round } = leadership;
     if (round !== null && this.#timers.size > 0) {
       round.mayHaveRefused ||=
@@ -138,7 +148,7 @@ export class LeaseDeadlines implements RunObserver {
       this.#timers.set(id, { ...timer, originMs, roundsAfterHalf, roundsAfterEnd: 0 });
     }
     const counted = { countedMs: 0, countedUntilUs: this.#nowUs(), backlogSinceUs: null };
-    this.#leadership = { term, round: null, rounds: 0, ...counted };
+    this.#leadership = { term, round: null, rounds: 0, clockWait: null, ...counted };
     return this.#leadership;
   }
 
@@ -148,8 +158,13 @@ export class LeaseDeadlines implements RunObserver {
       nowUs,
       (leadership.backlogSinceUs ?? nowUs) + backlogMs * 1000 * this.#slowestRate,
     );
+    const { clockWait, countedUntilUs } = leadership;
+    const fromUs = Math.max(
+      countedUntilUs,
+      clockWait !== null && clockWait.voters.size > 0 ? clockWait.untilUs : 0,
+    );
     if (leadership.rounds >= startRounds)
-      leadership.countedMs += (Math.max(0, untilUs - leadership.countedUntilUs) / 1000) * this.#slowestRate;
+      leadership.countedMs += (Math.max(0, untilUs - fromUs) / 1000) * this.#slowestRate;
     leadership.countedUntilUs = nowUs;
     leadership.backlogSinceUs = hasBacklog ? (leadership.backlogSinceUs ?? nowUs) : null;
   }

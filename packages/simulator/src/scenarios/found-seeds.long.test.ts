@@ -1,0 +1,39 @@
+// Ordinary seeds that have failed. Each test checks that its situation still arises: if not, it needs another seed.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { drawPlan } from '../plan/draw-plan.ts';
+import { runInThread } from '../run/testing/run-in-thread.ts';
+
+test('followers do not wait for a slow snapshot that the log no longer continues', async () => {
+  const plan = drawPlan(413544778384, {});
+  assert.equal(plan.transfer.chunkMaxBytes * plan.transfer.windowChunks, 300);
+  const { violation, trace } = await runInThread(plan, 'story');
+  assert.equal(violation, null, violation?.explanation);
+  assert.match(trace.join('\n'), /compacted beyond the snapshot.*installed the snapshot.*serves again/s);
+});
+
+test('a slow follower does not live on snapshots, and answers its writes', async () => {
+  const { violation, trace, figures } = await runInThread(
+    { ...drawPlan(917000450, {}), slips: undefined },
+    'story',
+  );
+  assert.equal(violation, null, violation?.explanation);
+  assert.notEqual(figures.progress, null);
+  const snapshots = trace.filter((line) => line.includes('installed the snapshot')).length;
+  assert.ok(snapshots > 0 && snapshots < 20, `${snapshots} snapshots`);
+});
+
+test('a lease ends after a new leader has waited for the clock of a dead voter', async () => {
+  const { violation, trace } = await runInThread(drawPlan(918000491, {}), 'detail');
+  assert.equal(violation, null, violation?.explanation);
+  assert.match(
+    trace.join('\n'),
+    /17\.07\d+ s +n1 +now leader.*17\.56\d+ s +n1 +cannot send to n3: call \d+ ping/s,
+  );
+});
+
+test('a restore finds the time of an election right after the first timestamps', async () => {
+  const { violation, trace } = await runInThread(drawPlan(917000083, {}), 'story');
+  assert.equal(violation, null, violation?.explanation);
+  assert.match(trace.join('\n'), /0\.69\d+ s +n4 +now leader/);
+});
