@@ -135,14 +135,15 @@ export class LogCompactor {
     }
     const through = this.#removableThrough(durable);
     const before = log.firstIndex;
+    const hasHolder = this.#backup !== null || this.#snapshots.neededAfter !== null;
     if (through >= before) {
       await this.#compact(durable as LogIndex, through);
       logger.info(
         { from: before, through, durable },
         `compacted the log: the stored state includes entries ${before} to ${through}`,
       );
-    } else if (this.#backup !== null && through === before - 1 && !store.isPersistent) {
-      // The backup needs the whole log, but the older snapshot files can go.
+    } else if (hasHolder && through === before - 1 && !store.isPersistent) {
+      // The backup or a follower needs the whole log, but the older snapshot files can go.
       await this.#compact(durable as LogIndex, through);
     }
     this.#lastIndex = durable;

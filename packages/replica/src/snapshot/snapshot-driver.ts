@@ -10,6 +10,7 @@ export type SnapshotDriver = Pick<
   | 'log'
   | 'persister'
   | 'clock'
+  | 'electionTimeoutMs'
   | 'logger'
   | 'callPeer'
   | 'nameOf'

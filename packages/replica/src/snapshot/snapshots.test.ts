@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PutRequest } from '@quorate/protocol';
-import type { MemberId } from '@quorate/raft';
+import type { MemberId, Message } from '@quorate/raft';
+import { MemoryFileSystem } from '@quorate/storage/testing';
 import type { Replica } from '../replica.ts';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
 
@@ -95,26 +96,39 @@ test('a follower that was away for long is sent a snapshot, and goes on after it
   assert.equal(back.store.digest(), leader.store.digest());
 });
 
-test('the log waits for a follower that lags right after its snapshot, but only for a time', async () => {
-  await using cluster = await ReplicaCluster.start({ ...options, transfer: { ...transfer, leaseMs: 3_000 } });
-  const leader = await cluster.awaitLeader();
-  const away = anotherThan(cluster, leader);
-  const firstAfterWrites = async (): Promise<number> => {
-    await write(cluster, leader, 40);
-    await cluster.clock.advance(300);
-    return leader.status().firstIndex;
-  };
-  await cluster.stop(away);
-  assert.ok((await firstAfterWrites()) > 20);
-  const back = await cluster.open(away);
-  await cluster.clock.until(() => back.status().appliedIndex === leader.status().appliedIndex);
-  assert.ok((await firstAfterWrites()) > 55, 'a follower that keeps up holds nothing');
-  const { lastIndex } = back.status();
-  await cluster.stop(away);
-  assert.equal(await firstAfterWrites(), lastIndex + 1);
-  await cluster.clock.advance(3_000);
-  assert.ok((await firstAfterWrites()) > lastIndex + 40);
-});
+for (const end of ['its time is over', 'it falls silent'])
+  test(`the log waits for a follower that lags after its snapshot, until ${end}`, async (t) => {
+    await using cluster = await ReplicaCluster.start({
+      ...options,
+      transfer: { ...transfer, leaseMs: 3_000 },
+    });
+    const leader = await cluster.awaitLeader();
+    const away = anotherThan(cluster, leader);
+    const firstAfterWrites = async (): Promise<number> => {
+      await write(cluster, leader, 40);
+      await cluster.clock.advance(300);
+      return leader.status().firstIndex;
+    };
+    await cluster.stop(away);
+    assert.ok((await firstAfterWrites()) > 20);
+    const back = await cluster.open(away);
+    await cluster.clock.until(() => back.status().appliedIndex === leader.status().appliedIndex);
+    assert.ok((await firstAfterWrites()) > 55, 'a follower that keeps up holds nothing');
+    const { lastIndex } = back.status();
+    const events = cluster.eventsOf(away);
+    const receive = events.receive.bind(events);
+    t.mock.method(
+      events,
+      'receive',
+      (message: Message) => message.type === 'append-request' || receive(message),
+    );
+    for (let round = 0; round < 3; round++) assert.equal(await firstAfterWrites(), lastIndex + 1);
+    const disk = cluster.disks[cluster.ids.indexOf(leader.status().memberId)]!;
+    assert.equal((await new MemoryFileSystem(disk).list('/snapshot')).length, 1);
+    if (end === 'it falls silent') await cluster.stop(away);
+    await cluster.clock.advance(end === 'it falls silent' ? 200 : 3_000);
+    assert.ok((await firstAfterWrites()) > lastIndex + 40);
+  });
 
 test('a follower that was away for a while needs no snapshot', async () => {
   await using cluster = await ReplicaCluster.start(options);

@@ -36,8 +36,8 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
   readonly #source: SnapshotSource;
   readonly #receiver: SnapshotReceiver;
   readonly #offers: SnapshotOffers;
-  /** The followers that have just installed a snapshot, and until when the log waits for them. */
-  readonly #catchingUp = new Map<MemberId, MonotonicMs>();
+  /** The followers that have just installed a snapshot: until when the log waits for each, and when it was last heard. */
+  readonly #catchingUp = new Map<MemberId, { readonly untilMs: MonotonicMs; heardMs: MonotonicMs }>();
   #isInstalling = false;
   /** Set when the state machine is to be replaced although it lacks nothing. */
   #replacement: { isHere: boolean } | null = null;
@@ -71,7 +71,7 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
       this.#driver.step({ type: 'snapshot-sent', peer, delivered: false });
     }
     this.#source.expire(nowMs);
-    for (const [peer, untilMs] of this.#catchingUp) if (untilMs <= nowMs) this.#catchingUp.delete(peer);
+    for (const [peer, { untilMs }] of this.#catchingUp) if (untilMs <= nowMs) this.#catchingUp.delete(peer);
     if (!this.#isInstalling) {
       this.#compactor.check();
     }
@@ -114,9 +114,12 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
 
   /** A follower needs the entries behind its snapshot also after the transfer. Without them it would need the next snapshot at once. */
   get neededAfter(): number | null {
+    const { core, log, clock, electionTimeoutMs } = this.#driver;
     let needed = this.#source.oldestIndex;
-    for (const { id, match } of this.#driver.core.status().peers) {
-      if (this.#catchingUp.has(id)) needed = Math.min(needed ?? match, match);
+    for (const { id, match } of core.status().peers) {
+      const silentMs = clock.monotonicMs() - (this.#catchingUp.get(id)?.heardMs ?? -Infinity);
+      if (silentMs <= electionTimeoutMs && match + 1 >= log.firstIndex)
+        needed = Math.min(needed ?? match, match);
     }
     return needed;
   }
@@ -142,10 +145,13 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
   }
 
   #heard(message: Message): void {
+    const { clock, options } = this.#driver;
+    const follower = this.#catchingUp.get(message.from);
+    if (follower !== undefined) follower.heardMs = clock.monotonicMs();
     if (message.type === 'snapshot-response' && this.#offers.answered(message.from)) {
-      const { clock, options } = this.#driver;
       this.#source.done(message.from);
-      this.#catchingUp.set(message.from, clock.monotonicMs() + options.snapshots.transfer.leaseMs);
+      const heardMs = clock.monotonicMs();
+      this.#catchingUp.set(message.from, { untilMs: heardMs + options.snapshots.transfer.leaseMs, heardMs });
       this.#driver.enqueue({ type: 'snapshot-sent', peer: message.from, delivered: true });
     }
   }
