@@ -23,15 +23,6 @@ test('a slow follower does not live on snapshots, and answers its writes', async
   assert.ok(snapshots > 0 && snapshots < 20, `${snapshots} snapshots`);
 });
 
-test('a lease ends after a new leader has waited for the clock of a dead voter', async () => {
-  const { violation, trace } = await runInThread(drawPlan(918000491, {}), 'detail');
-  assert.equal(violation, null, violation?.explanation);
-  assert.match(
-    trace.join('\n'),
-    /17\.07\d+ s +n1 +now leader.*17\.56\d+ s +n1 +cannot send to n3: call \d+ ping/s,
-  );
-});
-
 test('a restore finds the time of an election right after the first timestamps', async () => {
   const { violation, trace } = await runInThread(drawPlan(917000083, {}), 'story');
   assert.equal(violation, null, violation?.explanation);

@@ -22,6 +22,7 @@ import { pipelinedWrites } from './pipelined-writes.ts';
 import { powerLossAfterRename } from './power-loss-after-rename.ts';
 import { revisionAfterPowerLoss } from './revision-after-power-loss.ts';
 import type { Scenario } from './scenario.ts';
+import { silentClock } from './silent-clock.ts';
 import { steadyLeaderScenarios } from './steady-leader.ts';
 import { tombstoneCompaction } from './tombstone-compaction.ts';
 import { tornTail } from './torn-tail.ts';
@@ -65,6 +66,7 @@ export const scenarios: readonly Scenario[] = [
   ...backupScenarios,
   ...downtimeScenarios,
   ...overloadScenarios,
+  silentClock,
 ];
 
 /** Throws a RangeError for an unknown name. */
