@@ -368,6 +368,32 @@ test('if a copy fails, the next one goes to the third member', async (context) =
   assert.equal((await after(200, client.put('k', 'v'))).revision, 3);
 });
 
+test('if the copy of a write fails, the writes behind it are not tried in its stead', async (context) => {
+  const connect: QuorateClientOptions['connect'] = ({ address }, credentials) => {
+    Object.assign(credentials, { historyId: 1n });
+    return members[address[0] as 'a' | 'b' | 'c'];
+  };
+  const members = { a: new Member(1), b: new Member(2), c: new Member(3) };
+  const { a, b, c } = members;
+  context.after(() => a.wake());
+  const { client, pass, after } = start(context, { connect });
+  await client.put('k', 'v');
+  a.isSilent = true;
+  b.refusals.set('Put', refusal(grpcStatus.unavailable, 'quorate: the disk hangs'));
+  const puts = [];
+  for (let count = 0; count < 3; count++) {
+    puts.push(client.put('k', String(count)));
+    await pass(0);
+  }
+  const sequencesAt = ({ seen }: Member) => seen.flatMap(({ session }) => session?.sequence ?? []);
+  assert.deepEqual(sequencesAt(a), [1, 2, 3, 4]);
+  for (let tick = 0; tick < 50 && b.seen.length === 0; tick++) await pass(tickMs);
+  b.refusals.clear();
+  await pass(3 * tickMs);
+  assert.deepEqual([sequencesAt(b), sequencesAt(c)], [[2], []]);
+  assert.ok(Array.isArray(await after(500, Promise.all(puts))));
+});
+
 test('the spare client session and the spare lease of a late answer are ended', async (context) => {
   for (const [call, methods] of [
     [(client: QuorateClient) => client.put('k', 'v'), ['Open', 'Close']],

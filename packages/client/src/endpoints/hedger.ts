@@ -164,6 +164,8 @@ export class Hedger {
     if (race.isOver || race.copiesLeft === 0 || race.legs.at(-1) !== leg) return false;
     const { state, trial } = route.health;
     if (state === 'overdue' && trial !== null && (trial !== race || !this.#mayShareRoute(leg))) return false;
+    // A copy that is refused for its predecessor proves nothing, and uses up the budget that the predecessor needs.
+    if (state === 'overdue' && race.request.ticket?.blocker) return false;
     // Without the token, a member could take the copy for the request of another user.
     if (!login.isReady && token !== login.token) return false;
     // A password is costly to check, and clients that start together know nothing yet about the load that they cause.

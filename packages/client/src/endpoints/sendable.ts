@@ -1,4 +1,5 @@
 import type { WriteOrder } from '../sessions/write-order.ts';
+import type { WriteTicket } from '../sessions/write-ticket.ts';
 import type { CallKind } from '../transport/call-failure.ts';
 import type { UnaryAttempt } from '../transport/connection.ts';
 import type { Route } from './route.ts';
@@ -15,6 +16,8 @@ export interface Sendable extends TracedRequest {
   readonly signal: AbortSignal | undefined;
   /** Whether it travels on the stream of operations, if the server has one. */
   readonly isOperation: boolean;
+  /** The place of a single write in the order of writes. */
+  readonly ticket?: WriteTicket | null;
   /** The next attempt, if there are so many endpoints. */
   attempt(nowMs: number, endpoints: number, order: WriteOrder): UnaryAttempt;
   /** Whether it would overtake no earlier write if it were sent there now. */

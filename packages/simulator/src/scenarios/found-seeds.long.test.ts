@@ -28,3 +28,13 @@ test('a restore finds the time of an election right after the first timestamps',
   assert.equal(violation, null, violation?.explanation);
   assert.match(trace.join('\n'), /0\.69\d+ s +n4 +now leader/);
 });
+
+test('pipelined writes leave a deaf leader although their first copy has failed', async () => {
+  const { violation, trace, figures } = await runInThread(
+    { ...drawPlan(923000163, {}), slips: undefined },
+    'story',
+  );
+  assert.equal(violation, null, violation?.explanation);
+  assert.equal(figures.progress?.elections, 1);
+  assert.match(trace.join('\n'), /one-way.*heard no quorum/s);
+});
