@@ -394,6 +394,19 @@ test('if the copy of a write fails, the writes behind it are not tried in its st
   assert.ok(Array.isArray(await after(500, Promise.all(puts))));
 });
 
+test('a write whose trials have all met an election is tried again, within the budget', async (context) => {
+  const { client, a, b, c, learn, after } = start(context);
+  await learn();
+  a.isSilent = true;
+  for (const { refusals } of [b, c])
+    refusals.set('Put', refusal(grpcStatus.unavailable, 'etcdserver: no leader'));
+  const put = client.put('k', 'v');
+  assert.equal(await after(3_000, put), 'waits');
+  assert.equal([...b.methods, ...c.methods].filter((method) => method === 'Put').length, 5);
+  for (const { refusals } of [b, c]) refusals.clear();
+  assert.ok([2, 3].includes((await after(2_500, put)).revision));
+});
+
 test('the spare client session and the spare lease of a late answer are ended', async (context) => {
   for (const [call, methods] of [
     [(client: QuorateClient) => client.put('k', 'v'), ['Open', 'Close']],

@@ -106,6 +106,9 @@ export class Hedger {
       race.failedRoute = route;
       if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
       if (failure.advice === 'give-up') race.copiesLeft = 0;
+      // The writes behind a write depend on its next trial, so only the budget limits those.
+      else if (race.request.kind === 'session-write' && race.legs[0]?.route.health.trial === race)
+        race.copiesLeft ||= 1;
       for (const { route: waiting } of race.legs) waiting.health.noteFailedCopy(race);
     }
   }

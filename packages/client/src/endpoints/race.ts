@@ -2,7 +2,7 @@ import type { UnaryResult } from '../transport/connection.ts';
 import type { Route } from './endpoint-set.ts';
 import type { Sendable } from './sendable.ts';
 
-/** The most copies of one attempt. */
+/** The most copies of one attempt. A write whose trial has failed keeps one. */
 const copiesMax = 4;
 
 /** How a request has ended, at the endpoint whose result counts, and the token that it had. */
