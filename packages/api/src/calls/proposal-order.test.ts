@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type CommandResponse, StoreError } from '@quorate/kv';
 import { PutRequest } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
@@ -61,3 +62,37 @@ test('nothing overtakes a write that waits outside the queue of the replica', as
   held.end();
   assert.equal(await proposed(), 'held next');
 });
+
+for (const isOvertaken of [false, true]) {
+  test(`a write that was refused for its login is ${isOvertaken ? 'not tried again after a later one' : 'tried again if the later ones were too'}`, async () => {
+    const clock = new ManualClock();
+    const answers: PromiseWithResolvers<CommandResponse>[] = [];
+    const order = new ProposalOrder({
+      clock,
+      linearize: () => assert.fail(),
+      propose: (_body, call: Call & { onQueued?: () => void }) => {
+        call.onQueued?.();
+        return answers[answers.push(Promise.withResolvers()) - 1]!.promise;
+      },
+    });
+    const connection = { remoteAddress: '127.0.0.1' };
+    const [first, second] = [order.enter(connection), order.enter(connection)];
+    const put = (turn: typeof first) =>
+      turn.propose({ $case: 'put', put: PutRequest.create() }, { deadlineMs: 1000 });
+    const results = Promise.allSettled([put(first).catch(() => put(first)), put(second).finally(second.end)]);
+    const [refusal, done] = [new StoreError('auth-revision-old'), { $case: 'put' } as CommandResponse];
+    await clock.advance(1);
+    answers[0]!.reject(refusal);
+    await clock.advance(1);
+    assert.equal(answers.length, 2, 'it waits for the later write');
+    if (isOvertaken) answers[1]!.resolve(done);
+    else answers[1]!.reject(refusal);
+    await clock.advance(1);
+    answers[2]?.resolve(done);
+    assert.deepEqual(
+      (await results)[0],
+      isOvertaken ? { status: 'rejected', reason: refusal } : { status: 'fulfilled', value: done },
+    );
+    assert.equal(answers.length, isOvertaken ? 2 : 3);
+  });
+}

@@ -1,4 +1,4 @@
-import type { CommandBody, CommandResponse } from '@quorate/kv';
+import { type CommandBody, type CommandResponse, StoreError } from '@quorate/kv';
 import type { Call } from '@quorate/replica';
 import type { Member } from '../member.ts';
 import { type Batch, CallContext } from './call-context.ts';
@@ -14,8 +14,11 @@ export type WriteTurn = Batch & {
   end(): void;
 };
 
+/** The answers to the writes that were proposed together, in their order. */
+type Wave = Promise<CommandResponse>[];
+
 /** `step` is what the request waits to do. It returns whether the next write may follow at once. */
-type Slot = { step: (() => boolean) | null; mustBeFirst: boolean };
+type Slot = { step: ((wave: Wave) => boolean) | null; mustBeFirst: boolean };
 
 /**
  * Proposes the pipelined writes of each connection in the order of their requests, however long their logins take.
@@ -38,13 +41,27 @@ export class ProposalOrder {
     const slot: Slot = { step: null, mustBeFirst: false };
     this.#queues.set(connection, queue);
     queue.push(slot);
-    const wait = (step: () => boolean, mustBeFirst: boolean): void => {
+    const wait = (step: (wave: Wave) => boolean, mustBeFirst: boolean): void => {
       Object.assign(slot, { step, mustBeFirst });
       if (queue[0] === slot) this.#schedule(queue);
     };
+    let last: { readonly wave: Wave; readonly at: number } | null = null;
+    const propose: Batch['propose'] = (body, call) =>
+      new Promise((resolve) =>
+        wait(
+          (wave) =>
+            this.#propose(body, call, queue, (answer) => {
+              last = { wave, at: wave.push(answer) - 1 };
+              resolve(answer);
+            }),
+          false,
+        ),
+      );
     return {
       propose: (body, call) =>
-        new Promise((resolve) => wait(() => this.#propose(body, call, queue, resolve), false)),
+        last === null
+          ? propose(body, call)
+          : checkRetry(last.wave.slice(last.at)).then(() => propose(body, call)),
       linearize: (call, keys) => this.#member.linearize(call, keys),
       awaitEarlier: () =>
         new Promise((resolve) =>
@@ -85,11 +102,20 @@ export class ProposalOrder {
   }
 }
 
+/** A write that was refused for its login is tried again. But the refusal stands if a write behind it has taken effect. */
+async function checkRetry([own, ...later]: Wave): Promise<void> {
+  const [first] = await Promise.allSettled([own]);
+  const error: unknown = first.status === 'rejected' ? first.reason : null;
+  if (!(error instanceof StoreError && error.code === 'auth-revision-old')) return;
+  if ((await Promise.allSettled(later)).some(({ status }) => status === 'fulfilled')) throw error;
+}
+
 function sendWave(queue: readonly Slot[]): void {
+  const wave: Wave = [];
   for (const slot of queue) {
     const { step } = slot;
     if (step === null || (slot.mustBeFirst && slot !== queue[0])) return;
     slot.step = null;
-    if (!step()) return;
+    if (!step(wave)) return;
   }
 }
