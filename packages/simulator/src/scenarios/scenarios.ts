@@ -15,6 +15,7 @@ import { largeState } from './large-state.ts';
 import { unhealthyFavourite, leaderPriority } from './leader-priority.ts';
 import { leaderChangeDuringTransfer } from './leader-change-during-transfer.ts';
 import { misdirectedRepair } from './misdirected-repair.ts';
+import { outdatedDraft } from './outdated-draft.ts';
 import { overloadScenarios } from './overload.ts';
 import { overwrittenConfiguration } from './overwritten-configuration.ts';
 import { pausedLeader } from './paused-leader.ts';
@@ -67,6 +68,7 @@ export const scenarios: readonly Scenario[] = [
   ...downtimeScenarios,
   ...overloadScenarios,
   silentClock,
+  outdatedDraft,
 ];
 
 /** Throws a RangeError for an unknown name. */
