@@ -79,7 +79,10 @@ for (const isOvertaken of [false, true]) {
     const [first, second] = [order.enter(connection), order.enter(connection)];
     const put = (turn: typeof first) =>
       turn.propose({ $case: 'put', put: PutRequest.create() }, { deadlineMs: 1000 });
-    const results = Promise.allSettled([put(first).catch(() => put(first)), put(second).finally(second.end)]);
+    const results = Promise.allSettled([
+      put(first).catch(() => put(first)),
+      put(second).finally(() => second.end()),
+    ]);
     const [refusal, done] = [new StoreError('auth-revision-old'), { $case: 'put' } as CommandResponse];
     await clock.advance(1);
     answers[0]!.reject(refusal);
