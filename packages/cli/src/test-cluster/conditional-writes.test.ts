@@ -122,3 +122,96 @@ test('options that release 0.5.0 ignored are not refused, although they resemble
       /ignores the option clusterSecret.*certs create/,
     );
   }));
+
+test('a raw entry has `revision`, which is not among its keys or in its JSON', () =>
+  withTestCluster(options, async ({ client }) => {
+    const { revision } = await client.put('a', '1');
+    const entries = [await client.get('a'), ...(await Array.fromAsync(client.range({ prefix: 'a' })))];
+    await client.put('a', 'theirs');
+    for (const entry of entries) {
+      assert.equal(entry?.revision, revision);
+      assert.equal('revision' in { ...entry, ...JSON.parse(JSON.stringify(entry)) }, false);
+      await assert.rejects(client.put('a', 'mine', { ifRevision: entry.revision }), conflict);
+      assert.equal({ ...Object.assign(entry, { revision: 99 }) }.revision, 99);
+    }
+  }));
+
+test('a transaction with a stale ifRevision writes nothing, and does not run again', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client } = cluster;
+    const { client: other } = cluster.startProcess('other');
+    const { revision: ifRevision } = await client.put('a', '1');
+    let runs = 0;
+    const call = client.transact(async (tx) => {
+      runs += 1;
+      await tx.increment('b');
+      await other.put('a', 'theirs');
+      tx.put('a', 'mine', { ifRevision });
+    });
+    await assert.rejects(call, { ...conflict, key: 'a', message: /"a" does not have the revision/ });
+    assert.deepEqual([runs, (await client.get('a'))?.text(), await client.get('b')], [1, 'theirs', null]);
+  }));
+
+test('an update does not call its function again after its ifRevision has become stale', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client: other } = cluster.startProcess('other');
+    const view = cluster.client.values<number>('');
+    const { revision: ifRevision } = await view.put('a', 1);
+    let runs = 0;
+    const change = async () => other.put('a', '2').then(() => (runs += 1));
+    await assert.rejects(view.update('a', change, { ifRevision }), { ...conflict, key: 'a' });
+    assert.deepEqual([runs, await view.get('a')], [1, 2]);
+  }));
+
+test('a transaction that takes ifRevision from its own reads runs again after a conflict, and needs no more comparisons', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client } = cluster;
+    const { client: other } = cluster.startProcess('other');
+    const keys = Array.from({ length: 128 }, (_, n) => `k/${n}`);
+    for (const read of [
+      (tx) => Promise.all(keys.map((key) => tx.get(key))),
+      (tx) => Array.fromAsync(tx.range({ prefix: 'k/' })),
+    ]) {
+      await client.putMany(keys.map((key) => [key, 'a']));
+      let runs = 0;
+      await client.transact(async (tx) => {
+        const entries = await read(tx);
+        if ((runs += 1) === 1) await other.put('k/7', 'b');
+        for (const entry of entries) tx.put(entry.key, `${entry.text()}!`, { ifRevision: entry.revision });
+      });
+      assert.deepEqual([runs, (await client.get('k/7'))?.text()], [2, 'b!']);
+    }
+    await client.transact(async (tx) => {
+      tx.put('k/7', 'first');
+      tx.put('k/7', 'second', { ifRevision: (await tx.get('k/7')).revision });
+    });
+    assert.equal((await client.get('k/7'))?.text(), 'second');
+  }));
+
+test('calls that have ignored ifRevision accept its digits, a bigint and false', () =>
+  withTestCluster(options, async ({ client }) => {
+    for (const spell of [String, BigInt]) {
+      const given = { ifRevision: spell((await client.put('a', '1')).revision) } as never;
+      await client.set('a', '2', given);
+      await assert.rejects(client.set('a', '3', given), conflict);
+    }
+    await client.set('a', '4', { ifRevision: false } as never);
+    await assert.rejects(client.remove('a', { ifRevision: -1 }), { code: 'invalid-argument' });
+    assert.equal((await client.get('a'))?.text(), '4');
+  }));
+
+test('expire obeys ifRevision, also in a new client that does not know the version of the cluster', () =>
+  withTestCluster(options, async (cluster) => {
+    const { revision } = await cluster.client.put('a', '1');
+    let count = 0;
+    for (const clientOf of [() => cluster.client, () => cluster.startProcess(`p${(count += 1)}`).client]) {
+      for (const [key, ifRevision] of [
+        ['a', 0],
+        ['a', revision - 1],
+        ['missing', revision],
+      ] as const)
+        await assert.rejects(clientOf().expire(key, 600, { ifRevision }), conflict);
+      assert.equal(await clientOf().expire('missing', 600, { ifRevision: 0 }), false);
+    }
+    assert.deepEqual([await cluster.client.ttl('a'), await cluster.client.leases()], [Infinity, []]);
+  }));

@@ -1,4 +1,4 @@
-/** The option `held` of every call that writes keys, against real members, in simulated time. */
+/** The options `held` and `ifRevision` of every call that writes keys, against real members, in simulated time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -233,4 +233,40 @@ test('a transaction with `held` as its condition runs `else`, although its optio
       .else(operation.get('k'));
     const { succeeded, results } = await transaction.commit({ held: lock.held });
     assert.deepEqual([succeeded, results.length, await client.get('k')], [false, 1, null]);
+  }));
+
+/** Calls that write several keys, and one that has a condition of its own. They ignore `ifRevision` with a warning. */
+const withoutIfRevision = ['putIfMissing', 'deleteRange', 'putMany', 'transaction'];
+
+test('every write of one key obeys `ifRevision`: it is the same at the current revision, and refused at a stale one', () =>
+  withTestCluster(options, async ({ client }) => {
+    const { held } = await client.lock('lock');
+    let count = 0;
+    const space = (): QuorateClient => client.namespace(`${(count += 1)}/`);
+    const untouched = await observe(space(), async () => undefined, {});
+    for (const [method, writes] of [clientWrites, viewWrites].flatMap((each) => Object.entries(each))) {
+      if (withoutIfRevision.includes(method)) continue;
+      // These give the option to a write of the key `n`, and do not replace it.
+      const ofOneKey = writes.filter(
+        (write) => /\('n', /.test(String(write)) && !String(write).includes('ifRevision'),
+      );
+      assert.notEqual(ofOneKey.length, 0, `${method} has no write of the key n`);
+      for (const [write, given] of ofOneKey.flatMap((each) => [
+        [each, {}] as const,
+        [each, { held }] as const,
+      ])) {
+        const at =
+          (offset: number): Write =>
+          async (c, o, lease) =>
+            write(c, { ...o, ifRevision: (await revisionOf(c)) + offset } as WriteOptions, lease);
+        const plain = await observe(space(), write, {});
+        assert.deepEqual(await observe(space(), at(0), given), plain, String(write));
+        const { ending, items } = await observe(space(), at(-1), given);
+        assert.deepEqual(
+          [ending['code'], ending['outcome'], items],
+          ['conflict', 'none', untouched.items],
+          String(write),
+        );
+      }
+    }
   }));

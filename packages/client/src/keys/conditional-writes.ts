@@ -5,27 +5,26 @@ import type { Caller } from '../calls/caller.ts';
 import { isGiven } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { withJson } from '../with-json.ts';
-import { compare } from './compare.ts';
 import { lacksResult, type WriteOptions } from './held.ts';
+import { hasRevision, staleRevision } from './if-revision.ts';
 import {
   type DeleteResult,
   type ExpiringPutOptions,
   operation,
   type PutOptions,
   type PutResult,
-  type RevisionOptions,
   toExpiringPut,
   toPutRequest,
 } from './operation.ts';
-import { natural } from './read-options.ts';
 import { sendTransaction, type TransactionResult } from './transaction.ts';
 
 export async function putConditionally(
   caller: Caller,
   key: Bytes,
   value: Bytes,
-  put: PutOptions & ExpiringPutOptions & RevisionOptions,
+  put: PutOptions & ExpiringPutOptions,
   options: WriteOptions,
+  ifRevision: number | undefined,
 ): Promise<PutResult> {
   const { ttlSeconds } = put;
   // In a transaction, the answer to a put does not name its new lease, and neither does a read with `keysOnly`.
@@ -35,7 +34,7 @@ export async function putConditionally(
         operation.get(key).wire.request,
       ]
     : [{ $case: 'requestPut', requestPut: toPutRequest(key, value, put) }];
-  const { revision, results } = await send(caller, operations, options, key, put.ifRevision);
+  const { revision, results } = await send(caller, operations, options, key, ifRevision);
   const [written, read] = results;
   if (written?.kind !== 'put') throw lacksResult();
   const lease = read?.kind === 'range' ? (read.items[0]?.lease ?? 0n) : 0n;
@@ -63,19 +62,14 @@ async function send(
   ifRevision: number | undefined,
 ): Promise<TransactionResult> {
   const request = {
-    compare: isGiven(ifRevision)
-      ? [compare(key, 'modRevision', '=', natural('ifRevision', ifRevision)).wire]
-      : [],
+    compare: isGiven(ifRevision) ? [hasRevision(key, ifRevision).wire] : [],
     success: operations.map((each) => ({ request: each })),
     failure: [],
   };
   try {
     const result = await sendTransaction(caller, { request, kind: 'session-write' }, options, options.held);
     if (result.succeeded) return result;
-    const problem = ifRevision === 0 ? 'exists' : `does not have the revision ${ifRevision}`;
-    throw new QuorateError('conflict', `the write had no effect, because the key ${problem}`, {
-      hint: 'Read the key again, and give the revision of its last change as ifRevision, or 0 if it is missing.',
-    });
+    throw staleRevision(ifRevision ?? 0);
   } catch (error) {
     // The program has made no transaction.
     if (error instanceof QuorateError) Reflect.deleteProperty(error, 'operationIndex');

@@ -2,7 +2,8 @@ import { kvService, type TxnRequest, type TxnResponse } from '@quorate/protocol/
 import type { Bytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import { sendIfHeld, type WriteOptions } from './held.ts';
-import { type IncrementOptions, toIncrementRequest } from './operation.ts';
+import { hasRevision, requiredRevision, staleRevision } from './if-revision.ts';
+import { type IncrementOptions, type RevisionOptions, toIncrementRequest } from './operation.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { lacksOwnOperations } from '../transport/own-operations.ts';
 
@@ -11,18 +12,26 @@ export function increment(
   caller: Caller,
   key: Bytes,
   by: number,
-  options: IncrementOptions & WriteOptions,
+  options: IncrementOptions & RevisionOptions & WriteOptions,
 ): Promise<number> {
   const requestIncrement = toIncrementRequest(key, by, options);
+  const ifRevision = requiredRevision(options);
   const request: TxnRequest = {
-    compare: [],
+    compare: ifRevision === undefined ? [] : [hasRevision(key, ifRevision).wire],
     success: [{ request: { $case: 'requestIncrement', requestIncrement } }],
     failure: [],
   };
+  const toResult =
+    ifRevision === undefined
+      ? toNumber
+      : (answer: TxnResponse): number => {
+          if (!answer.succeeded) throw staleRevision(ifRevision);
+          return toNumber(answer);
+        };
   if (options.held)
-    return sendIfHeld(caller, request, options.held, options).then(toNumber, rejectAsUnsupported);
+    return sendIfHeld(caller, request, options.held, options).then(toResult, rejectAsUnsupported);
   const call = { method: kvService.methods.txn, request, kind: 'session-write', to: 'leader' } as const;
-  return caller.callFor(call, options, toNumber).catch(rejectAsUnsupported);
+  return caller.callFor(call, options, toResult).catch(rejectAsUnsupported);
 }
 
 /**

@@ -7,10 +7,11 @@ import { Reservation } from '../calls/reservation.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { compare, exists } from './compare.ts';
 import { toWriteOptions, type WriteOptions } from './held.ts';
+import { hasRevision, requiredRevision, staleRevision } from './if-revision.ts';
 import { readPage } from './key-calls.ts';
 import type { KeyValue } from './key-value.ts';
 import { createLease, readLeaseStatus } from './lease-calls.ts';
-import { operation, toExpiringPut, toPutRequest } from './operation.ts';
+import { operation, type RevisionOptions, toExpiringPut, toPutRequest } from './operation.ts';
 import { Transaction } from './transaction.ts';
 
 /** To send a larger value again would cost more than a second write does. */
@@ -20,6 +21,9 @@ const refusalsOfPutAgain: readonly QuorateError['code'][] = [
   'cluster-version-too-low',
   'request-too-large',
 ];
+
+/** Sends one operation on the key. Resolves to false if the key does not exist. */
+type WriteIfExists = (request: RequestOp['request'], options: WriteOptions) => Promise<boolean>;
 
 /** The whole seconds that a key has left: Infinity without a lease, and null without the key. */
 export async function readTtl(caller: Caller, key: Bytes, options: CallOptions): Promise<number | null> {
@@ -42,12 +46,14 @@ export async function changeTtl(
   caller: Caller,
   key: Bytes,
   ttlSeconds: number,
-  options: WriteOptions,
+  options: RevisionOptions & WriteOptions,
 ): Promise<boolean> {
-  if (ttlSeconds === Infinity) return putIfExists(caller, key, keepingValue(key, 0n), options);
+  const ifRevision = requiredRevision(options);
+  const write: WriteIfExists = (request, limit) => putIfExists(caller, key, request, limit, ifRevision);
+  if (ttlSeconds === Infinity) return write(keepingValue(key, 0n), options);
   const requestPutWithTtl = { ...toExpiringPut(key, '', ttlSeconds, {}), ignoreValue: true };
   const inOneWrite = (limit: WriteOptions): Promise<boolean> =>
-    putIfExists(caller, key, { $case: 'requestPutWithTtl', requestPutWithTtl }, limit);
+    write({ $case: 'requestPutWithTtl', requestPutWithTtl }, limit);
   // A cluster that checks the order has version 5, and so can grant a lease and keep the value in one write.
   if (caller.sender.order.isChecked) return inOneWrite(options);
   const remaining = sharedLimit(caller, options);
@@ -56,14 +62,15 @@ export async function changeTtl(
   await reservation.reached(remaining());
   const [entry] = (await readPage(caller, { key }, remaining())).items;
   // Only a write finds out whether `held` is lost.
-  if (entry === undefined && !options.held) return false;
+  if (entry === undefined && !options.held && !ifRevision) return false;
   // The first answer tells a new client the version.
   if (caller.sender.order.isChecked) return await reservation.write(() => inOneWrite(remaining()), true);
   const isPut =
     entry !== undefined &&
     entry.value.length <= resentMaxBytes &&
+    entry.modRevision === (ifRevision ?? entry.modRevision) &&
     (await reservation.write(() => putAgain(caller, entry, ttlSeconds, remaining())));
-  return isPut || (await moveToNewLease(caller, reservation, key, ttlSeconds, remaining));
+  return isPut || (await moveToNewLease(caller, reservation, key, ttlSeconds, remaining, write));
 }
 
 /**
@@ -96,9 +103,15 @@ async function putIfExists(
   key: Bytes,
   request: RequestOp['request'],
   options: WriteOptions,
+  ifRevision: number | undefined,
 ): Promise<boolean> {
-  const transaction = new Transaction(caller).if(exists(key)).then({ wire: { request }, isRead: false });
-  return (await transaction.commit(toWriteOptions(options))).succeeded;
+  const condition = ifRevision === undefined ? exists(key) : hasRevision(key, ifRevision);
+  // The revision 0 requires a missing key, which has no TTL to change. Deleting it changes nothing, and is ordered like any write.
+  const change = ifRevision === 0 ? operation.delete(key) : { wire: { request }, isRead: false };
+  const transaction = new Transaction(caller).if(condition).then(change);
+  const { succeeded } = await transaction.commit(toWriteOptions(options));
+  if (!succeeded && ifRevision !== undefined) throw staleRevision(ifRevision);
+  return succeeded && ifRevision !== 0;
 }
 
 /** Grants the lease with a request of its own. Such a lease stays for a while after the key has left it. */
@@ -108,9 +121,10 @@ async function moveToNewLease(
   key: Bytes,
   ttlSeconds: number,
   remaining: () => WriteOptions,
+  write: WriteIfExists,
 ): Promise<boolean> {
   const attach = (lease: bigint): Promise<boolean> =>
-    reservation.write(() => putIfExists(caller, key, keepingValue(key, lease), remaining()));
+    reservation.write(() => write(keepingValue(key, lease), remaining()));
   // If the revocation fails, the empty lease expires.
   const discard = (ID: bigint): Promise<unknown> =>
     Promise.allSettled([caller.write(leaseService.methods.leaseRevoke, { ID }, remaining())]);
@@ -124,7 +138,7 @@ async function moveToNewLease(
       // With another outcome the key may have the lease, and a revocation would delete it.
       if (
         error instanceof QuorateError &&
-        ['permission-denied', 'not-owner'].includes(error.code) &&
+        ['permission-denied', 'not-owner', 'conflict'].includes(error.code) &&
         error.outcome === 'none'
       )
         await discard(id);

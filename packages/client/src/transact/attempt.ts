@@ -4,13 +4,20 @@ import { decodeText, toBytes } from '../bytes.ts';
 import type { Clock } from '../clock.ts';
 import type { Comparison } from '../keys/compare.ts';
 import type { HeldOptions } from '../keys/held.ts';
+import { requiredRevision } from '../keys/if-revision.ts';
 import { fromWireRange, type KeyRange, nextKey, toWireRange, type WireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
-import { type IncrementOptions, operation, toIncrementRequest } from '../keys/operation.ts';
+import {
+  type IncrementOptions,
+  operation,
+  type RevisionOptions,
+  toIncrementRequest,
+} from '../keys/operation.ts';
 import { type RangeOptions, readPages } from '../keys/range-pages.ts';
 import { natural } from '../keys/read-options.ts';
 import { isGiven } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { toKeyText } from './key-text.ts';
 import { ReadSet } from './read-set.ts';
 import type { SnapshotReader } from './snapshot-reader.ts';
 import { sumOf } from './sum.ts';
@@ -19,6 +26,9 @@ import { entryOf, type Write, WriteSet } from './write-set.ts';
 /** The options of a range in a transaction. */
 export type TxRangeOptions = Pick<RangeOptions, 'limit' | 'keysOnly' | 'order' | 'pageSize'>;
 
+/** The `ifRevision` of a write. */
+export type RevisionCondition = { readonly key: Uint8Array; readonly revision: number };
+
 /** One run of a transaction's function: it reads from a snapshot and its own writes, and remembers both. */
 export class Attempt {
   readonly snapshot: SnapshotReader;
@@ -26,6 +36,8 @@ export class Attempt {
   /** The `held` of its writes, each once. The whole commit depends on them. */
   readonly guards: Comparison[] = [];
   readonly #writes: WriteSet;
+  /** By revision and key, so that each counts once. */
+  readonly #revisions = new Map<string, RevisionCondition>();
   #pendingReads = 0;
   #hasEnded = false;
   /** Whether a part of the function has gone on after its end. To commit would leave out the writes of that part. */
@@ -58,6 +70,24 @@ export class Attempt {
   guard(options: HeldOptions | null): void {
     const held = options?.held;
     if (held && !this.guards.some(({ wire }) => isDeepStrictEqual(wire, held.wire))) this.guards.push(held);
+  }
+
+  /** Makes the whole commit depend on the `ifRevision` of a write to `key`. Call it before that write. */
+  requireRevision(key: Uint8Array, options: RevisionOptions | null): void {
+    const revision = requiredRevision(options);
+    // An entry that this attempt has written reads with the revision 0, so that matches.
+    if (revision === undefined || (revision === 0 && this.#writes.get(key) !== undefined)) return;
+    this.#revisions.set(`${revision} ${toKeyText(key)}`, { key, revision });
+  }
+
+  /**
+   * The `ifRevision`s that the commit must compare. A revision that the attempt has read itself is left out: the read set already
+   * compares it, and the function may have taken it from that read, so a change is an ordinary conflict that another run resolves.
+   */
+  revisionConditions(): readonly RevisionCondition[] {
+    if (this.#revisions.size === 0) return [];
+    const read = this.reads.revisions();
+    return [...this.#revisions.values()].filter(({ key, revision }) => read.get(toKeyText(key)) !== revision);
   }
 
   async get(key: Uint8Array): Promise<KeyValue | null> {
@@ -161,7 +191,7 @@ export class Attempt {
       if (key === undefined) return;
       const before = found !== null && Buffer.compare(found.key, key) === 0 ? found : null;
       if (before !== null) {
-        read.add(key);
+        read.add(before);
         next = null;
       }
       if (isOwnFirst) own.pop();

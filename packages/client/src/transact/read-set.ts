@@ -17,15 +17,19 @@ export class RangeRead {
   count = 0;
   /** Those that were counted, for servers that cannot compare a count. */
   readonly keys: Uint8Array[] = [];
+  /** The revision of each of `keys`. */
+  readonly modRevisions: number[] = [];
 
   constructor(whole: WireRange) {
     this.whole = whole;
   }
 
-  add(key: Uint8Array): void {
+  add({ key, modRevision }: KeyValue): void {
     this.count += 1;
+    if (this.keys.length === listedKeysMax) return;
     // The key shares the memory of a whole page.
-    if (this.keys.length < listedKeysMax) this.keys.push(Uint8Array.from(key));
+    this.keys.push(Uint8Array.from(key));
+    this.modRevisions.push(modRevision);
   }
 }
 
@@ -50,6 +54,15 @@ export class ReadSet {
     const read = new RangeRead(whole);
     this.#ranges.push(read);
     return read;
+  }
+
+  /** The revision at which each key was read, alone or in a range, by `toKeyText`. 0 for a key that `get` has found missing. */
+  revisions(): ReadonlyMap<string, number | undefined> {
+    const all = new Map<string, number | undefined>();
+    for (const [text, { modRevision }] of this.#keys) all.set(text, modRevision);
+    for (const { keys, modRevisions } of this.#ranges)
+      for (const [index, key] of keys.entries()) all.set(toKeyText(key), modRevisions[index]);
+    return all;
   }
 
   /** The ranges that have one of these keys, given as by `toKeyText`. */

@@ -53,6 +53,7 @@ export class Application {
     const [values, key] = [this.#values, random.pick(keys)];
     const write = this.#ledger.write.bind(this.#ledger, this.#program);
     if (cluster.plan.quotaBytes === undefined && random.chance(0.02)) return this.#putChunks();
+    if (cluster.plan.quotaBytes === undefined && random.chance(0.04)) return this.#countIfUnchanged();
     if (random.chance(0.2)) return this.#writeIfUnchanged(key);
     if (random.chance(0.5)) {
       const attemptsMax = random.pick([1, 100]);
@@ -104,18 +105,44 @@ export class Application {
     const ifRevision = entry?.revision ?? 0;
     if (random.chance(0.7)) {
       const expiry = random.pick([{}, { ttlSeconds: 1 }]);
-      return this.#ledger.write(this.#program, 'conditional put', 1, async (id, call) =>
-        values.put(key, [id, entry?.value[0] ?? 0], { ...call, ...expiry, ifRevision }),
-      );
+      return this.#ledger.write(this.#program, 'conditional put', 1, async (id, call) => {
+        const [value, given] = [[id, entry?.value[0] ?? 0] as const, { ...expiry, ifRevision }];
+        const puts: (() => Promise<unknown>)[] = [
+          async () => values.put(key, value, { ...call, ...given }),
+          async () => values.update(key, () => value, { ...call, ...given }),
+          async () => client.set(prefix + key, json(value), { ...call, ifRevision }),
+          async () => client.transact(async (tx) => values.in(tx).put(key, value, given), call),
+        ];
+        return random.pick(puts)();
+      });
     }
     return this.#ledger.write(this.#program, 'conditional delete', 0, async (_, call) => {
       if (random.chance(0.3)) {
         assert.equal(await values.delete(key, { ...call, ifRevision }), entry !== undefined);
         return;
       }
+      if (random.chance(0.4)) {
+        if (random.chance(0.5)) await client.remove(prefix + key, { ...call, ifRevision });
+        else await client.transact((tx) => tx.delete(prefix + key, { ifRevision }), call);
+        return;
+      }
       const { previous } = await client.delete(prefix + key, { ...call, ifRevision, previous: true });
       assert.equal(previous[0]?.modRevision ?? 0, ifRevision, 'a deletion has ignored its ifRevision');
     });
+  }
+
+  /** Each revision of a counter admits one increment or one change of its TTL. */
+  async #countIfUnchanged(): Promise<void> {
+    const { client, random } = this.#program;
+    const key = 'typed/counter';
+    const { revision: ifRevision } = await client.put(key, '1', { ttlSeconds: 1 });
+    const change = async (): Promise<unknown> =>
+      random.chance(0.5) ? client.increment(key, 1, { ifRevision }) : client.expire(key, 1, { ifRevision });
+    const endings = await Promise.all([outcomeOf(change()), outcomeOf(change())]);
+    assert(
+      endings.some((ending) => ending instanceof QuorateError),
+      'two writes have succeeded with one ifRevision',
+    );
   }
 
   /** The second request may have a key twice, so that the cluster refuses it after it has executed the first. */

@@ -1,0 +1,34 @@
+/** The option `ifRevision`: a write of one key takes effect only if the key still has that revision. */
+import type { Bytes } from '../bytes.ts';
+import { isGiven } from '../options/option-names.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { compare, type Comparison } from './compare.ts';
+import { natural } from './read-options.ts';
+
+/**
+ * The revision that these options require, or undefined if they require none. Throws `invalid-argument`.
+ *
+ * Only `put` and `delete` insist on a number. Other calls ignored the option in earlier releases, so working programs pass them
+ * a bigint, the digits from a form, or the `false` of `isChecked && revision`.
+ */
+export function requiredRevision(options: { readonly ifRevision?: unknown } | null): number | undefined {
+  const given = options?.ifRevision;
+  if (!isGiven(given) || given === false) return undefined;
+  const isWhole = typeof given === 'bigint' || (typeof given === 'string' && /^\d+$/.test(given));
+  return natural('ifRevision', isWhole ? Number(given) : (given as number));
+}
+
+/** A missing key has the revision 0. Throws `invalid-argument`. */
+export function hasRevision(key: Bytes, revision: number): Comparison {
+  return compare(key, 'modRevision', '=', natural('ifRevision', revision));
+}
+
+/** The error of a write whose key has another revision. Without `key`, the traced call adds its own. */
+export function staleRevision(revision: number, key?: string): QuorateError {
+  const subject = key === undefined ? 'the key' : `the key ${JSON.stringify(key)}`;
+  const problem = revision === 0 ? 'exists' : `does not have the revision ${revision}`;
+  return new QuorateError('conflict', `the write had no effect, because ${subject} ${problem}`, {
+    ...(key !== undefined && { key }),
+    hint: 'Read the key again, and give the revision of its last change as ifRevision, or 0 if it is missing.',
+  });
+}
