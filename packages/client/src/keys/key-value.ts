@@ -52,6 +52,16 @@ export class KeyValue {
     this.lease = wire.lease;
   }
 
+  /** The same as `modRevision`, under the name that the results of writes and typed entries use. Pass it as `ifRevision`. */
+  get revision(): number {
+    return this.modRevision;
+  }
+
+  /** Programs can attach a property of their own with this name. Without a setter, that assignment would throw. */
+  set revision(value: number) {
+    Object.defineProperty(this, 'revision', { value, writable: true, enumerable: true, configurable: true });
+  }
+
   /** The key decoded as UTF-8. Invalid bytes become U+FFFD. */
   keyText(): string {
     return decodeText(this.key);
