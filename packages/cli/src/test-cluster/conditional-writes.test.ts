@@ -215,3 +215,43 @@ test('expire obeys ifRevision, also in a new client that does not know the versi
     }
     assert.deepEqual([await cluster.client.ttl('a'), await cluster.client.leases()], [Infinity, []]);
   }));
+
+test('a large conditional put with a TTL returns its own lease, although the key is overwritten at once', () =>
+  withTestCluster(options, async (cluster) => {
+    const client = cluster.client.namespace('shop/');
+    const { held } = await client.lock('lock');
+    const put = (size: number) => client.put('a', 'x'.repeat(size), { held, ttlSeconds: 600 });
+    const puts = Promise.all([100_000, 1025, 1024, 100_000].map(put));
+    for (const { revision, lease } of await puts) {
+      assert.notEqual(lease, 0n);
+      assert.equal((await client.get('a', { revision }))?.lease, lease);
+    }
+    const last = put(100_000);
+    await client.close();
+    assert.equal((await last).lease, (await cluster.client.get('shop/a'))?.lease);
+  }));
+
+test('large conditional puts with a TTL get their answers after the leader has died', () =>
+  withTestCluster({ members: 3, seed: 1 }, async (cluster) => {
+    const given = { ifRevision: 0, ttlSeconds: 600, timeoutMs: 60_000 };
+    const keys = Array.from({ length: 20 }, (_, n) => `k${n}`);
+    await cluster.client.put('first', '');
+    const watch = cluster.startProcess('watcher').client.watch({ prefix: 'k' });
+    await watch.ready;
+    const puts = keys.map((key) => cluster.client.put(key, 'x'.repeat(70_000), given));
+    for await (const _ of watch) break;
+    cluster.kill(cluster.leader!);
+    for (const [index, { lease }] of (await Promise.all(puts)).entries())
+      assert.equal((await cluster.client.get(keys[index]!))?.lease, lease);
+  }));
+
+test('a large conditional put with a TTL finds its lease after a compaction', () =>
+  withTestCluster(options, async ({ client }) => {
+    const { revision } = await client.put('first', '');
+    const [{ lease }] = await Promise.all([
+      client.put('a', 'x'.repeat(2000), { ifRevision: 0, ttlSeconds: 600 }),
+      client.put('b', '', { ifRevision: 0 }),
+      client.compact(revision + 2),
+    ]);
+    assert.equal((await client.get('a'))?.lease, lease);
+  }));

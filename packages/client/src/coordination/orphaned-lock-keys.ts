@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { Caller } from '../calls/caller.ts';
 import { compare } from '../keys/compare.ts';
-import { readPage } from '../keys/key-calls.ts';
+import { readPage } from '../keys/read-page.ts';
 import type { Lease } from '../keys/lease.ts';
 import { operation } from '../keys/operation.ts';
 import { Transaction } from '../keys/transaction.ts';

@@ -1,12 +1,14 @@
 /** Puts and deletions with `held` or `ifRevision`. While those hold, they have the results and errors of plain ones. */
 import type { DeleteRangeRequest, RequestOp } from '@quorate/protocol/internal';
 import type { Bytes } from '../bytes.ts';
+import { toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { isGiven } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 import { withJson } from '../with-json.ts';
-import { lacksResult, type WriteOptions } from './held.ts';
+import { lacksResult, sharedLimit, type WriteOptions } from './held.ts';
 import { hasRevision, staleRevision } from './if-revision.ts';
+import type { KeyValue } from './key-value.ts';
 import {
   type DeleteResult,
   type ExpiringPutOptions,
@@ -16,7 +18,12 @@ import {
   toExpiringPut,
   toPutRequest,
 } from './operation.ts';
+import { readPage } from './read-page.ts';
+import type { RangePage } from './read-options.ts';
 import { sendTransaction, type TransactionResult } from './transaction.ts';
+
+/** A member stores the answer to each write for retries, on its disk too. So the answer must not repeat a larger value. */
+const readBackMaxBytes = 1024;
 
 export async function putConditionally(
   caller: Caller,
@@ -27,18 +34,47 @@ export async function putConditionally(
   ifRevision: number | undefined,
 ): Promise<PutResult> {
   const { ttlSeconds } = put;
-  // In a transaction, the answer to a put does not name its new lease, and neither does a read with `keysOnly`.
-  const operations: RequestOp['request'][] = isGiven(ttlSeconds)
-    ? [
-        { $case: 'requestPutWithTtl', requestPutWithTtl: toExpiringPut(key, value, ttlSeconds, put) },
-        operation.get(key).wire.request,
-      ]
-    : [{ $case: 'requestPut', requestPut: toPutRequest(key, value, put) }];
+  const expiring = isGiven(ttlSeconds) ? toExpiringPut(key, value, ttlSeconds, put) : null;
+  // In a transaction, only a read with the value names the new lease. For a large value, that read follows the transaction.
+  // The transaction still reads the key without its value, so that a user who may not read it is refused before the write.
+  const isLarge = expiring !== null && expiring.value.length > readBackMaxBytes;
+  const operations: RequestOp['request'][] =
+    expiring === null
+      ? [{ $case: 'requestPut', requestPut: toPutRequest(key, value, put) }]
+      : [
+          { $case: 'requestPutWithTtl', requestPutWithTtl: expiring },
+          operation.range({ key }, { keysOnly: isLarge }).wire.request,
+        ];
+  const remaining = isLarge ? sharedLimit(caller, options) : null;
   const { revision, results } = await send(caller, operations, options, key, ifRevision);
   const [written, read] = results;
   if (written?.kind !== 'put') throw lacksResult();
-  const lease = read?.kind === 'range' ? (read.items[0]?.lease ?? 0n) : 0n;
+  const entry = read?.kind === 'range' ? read.items[0] : undefined;
+  const lease = entry && remaining ? await readLease(caller, entry, remaining) : (entry?.lease ?? 0n);
   return withJson({ revision, previous: written.previous, lease });
+}
+
+/** Reads the lease that a key had at `modRevision`. The put has taken effect, so no error has the outcome `none`. */
+async function readLease(
+  caller: Caller,
+  { key, modRevision }: KeyValue,
+  remaining: () => WriteOptions,
+): Promise<bigint> {
+  // A namespace that is closing waits for this call, but would refuse its second request.
+  const read = (revision: number): Promise<RangePage> =>
+    readPage(caller.root, { key: caller.wholeKey(key) }, { ...toCallOptions(remaining()), revision });
+  try {
+    const { items } = await read(modRevision).catch((error: unknown) => {
+      // A compaction keeps the latest version of each key.
+      if (error instanceof QuorateError && error.code === 'compacted') return read(0);
+      throw error;
+    });
+    if (items[0]?.modRevision === modRevision) return items[0].lease;
+  } catch (error) {
+    throw withUnknownOutcome(error);
+  }
+  const message = 'the put has taken effect, but the key was changed and compacted before its lease was read';
+  throw new QuorateError('answer-lost', message, { outcome: 'unknown' });
 }
 
 export async function deleteConditionally(

@@ -2,6 +2,7 @@
 import { kvService, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
 import { type CallOptions, callNames } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import { timeLimitOf } from '../calls/prepared-call.ts';
 import { type NameList, OptionNames } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { Comparison } from './compare.ts';
@@ -33,6 +34,16 @@ export const writeOptions = new OptionNames<WriteOptions>(writeNames);
 /** Like `toCallOptions`, for a write. */
 export function toWriteOptions({ timeoutMs, signal, held }: WriteOptions): WriteOptions {
   return { ...(timeoutMs === undefined ? {} : { timeoutMs }), signal, ...(held && { held }) };
+}
+
+/** Returns a function that makes the options for each of several requests, which share one time limit. */
+export function sharedLimit({ settings }: Caller, options: WriteOptions): () => WriteOptions {
+  const { deadlineMs } = timeLimitOf(options, settings);
+  return () => ({
+    timeoutMs: Math.max(1, Math.ceil(deadlineMs - settings.clock.nowMs())),
+    signal: options.signal,
+    held: options.held,
+  });
 }
 
 /**

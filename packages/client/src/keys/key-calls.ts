@@ -17,25 +17,13 @@ import {
   toDeleteRequest,
   toDeleteResult,
 } from './operation.ts';
-import { type PageOptions, type RangePage, toRangePage, toRangeRequest } from './read-options.ts';
+import { readPage } from './read-page.ts';
 import { Transaction, type TransactionResult } from './transaction.ts';
 import { keyOf } from '../diagnostics/error-subjects.ts';
 import { isGiven } from '../options/option-names.ts';
 import { withSubject } from '../quorate-error.ts';
 import type { KeyValue } from './key-value.ts';
 import { type RangeOptions, type ReadPage, readPages } from './range-pages.ts';
-
-/** Reads a range with one request. */
-export function readPage(
-  caller: Caller,
-  range: KeyRange,
-  options: PageOptions & CallOptions,
-): Promise<RangePage> {
-  const request = toRangeRequest(range, options);
-  const to = options.serializable === true ? 'any' : 'leader';
-  const method = kvService.methods.range;
-  return caller.callFor({ method, request, kind: 'read', to }, options, toRangePage);
-}
 
 /** Reads a range page by page. */
 export function readRange(

@@ -2,13 +2,12 @@ import { leaseService, type RequestOp } from '@quorate/protocol/internal';
 import type { Bytes } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { timeLimitOf } from '../calls/prepared-call.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { compare, exists } from './compare.ts';
-import { toWriteOptions, type WriteOptions } from './held.ts';
+import { sharedLimit, toWriteOptions, type WriteOptions } from './held.ts';
 import { hasRevision, requiredRevision, staleRevision } from './if-revision.ts';
-import { readPage } from './key-calls.ts';
+import { readPage } from './read-page.ts';
 import type { KeyValue } from './key-value.ts';
 import { createLease, readLeaseStatus } from './lease-calls.ts';
 import { operation, type RevisionOptions, toExpiringPut, toPutRequest } from './operation.ts';
@@ -147,14 +146,4 @@ async function moveToNewLease(
     await discard(id);
     return false;
   }
-}
-
-/** Returns a function that makes the options for each of several requests, which share one time limit. */
-function sharedLimit({ settings }: Caller, options: WriteOptions): () => WriteOptions {
-  const { deadlineMs } = timeLimitOf(options, settings);
-  return () => ({
-    timeoutMs: Math.max(1, Math.ceil(deadlineMs - settings.clock.nowMs())),
-    signal: options.signal,
-    held: options.held,
-  });
 }

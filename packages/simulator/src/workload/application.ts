@@ -54,6 +54,7 @@ export class Application {
     const write = this.#ledger.write.bind(this.#ledger, this.#program);
     if (cluster.plan.quotaBytes === undefined && random.chance(0.02)) return this.#putChunks();
     if (cluster.plan.quotaBytes === undefined && random.chance(0.04)) return this.#countIfUnchanged();
+    if (cluster.plan.quotaBytes === undefined && random.chance(0.03)) return this.#putLarge();
     if (random.chance(0.2)) return this.#writeIfUnchanged(key);
     if (random.chance(0.5)) {
       const attemptsMax = random.pick([1, 100]);
@@ -128,6 +129,16 @@ export class Application {
       }
       const { previous } = await client.delete(prefix + key, { ...call, ifRevision, previous: true });
       assert.equal(previous[0]?.modRevision ?? 0, ifRevision, 'a deletion has ignored its ifRevision');
+    });
+  }
+
+  /** A conditional put of this size reads its new lease with a second request. */
+  async #putLarge(): Promise<void> {
+    const { client } = this.#program;
+    await this.#ledger.write(this.#program, 'large conditional put', 1, async (id, call) => {
+      const given = { ...call, ttlSeconds: 1, ifRevision: 0 };
+      const { lease } = await client.put('typed/large', textOf(id).padEnd(1025), given);
+      assert.notEqual(lease, 0n, 'a put with a TTL has returned no lease');
     });
   }
 
