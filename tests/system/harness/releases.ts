@@ -18,6 +18,7 @@ const releases = [
   { commit: 'b32d652b', version: 4 },
   { commit: 'a1962ada', version: 5 },
   { commit: '7efad291', version: 6 },
+  { commit: '95920a2f', version: 6 },
 ] as const;
 
 const choice = process.env['QUORATE_TEST_RELEASES'];
