@@ -18,4 +18,5 @@ export * from './messages.ts';
 export { describeUsage } from './usage-text.ts';
 export { formatDate } from './format-date.ts';
 export { operationsOf } from './transaction-operations.ts';
+export { isOwnershipLease, ownershipLeaseId, skipOwnershipLeases } from './ownership-lease.ts';
 export { holdMaxMs, holdMinMs, holdMsFor, runMsOf } from './turn-times.ts';

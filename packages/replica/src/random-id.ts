@@ -1,3 +1,4 @@
+import { skipOwnershipLeases } from '@quorate/protocol/internal';
 import type { Random } from './ports.ts';
 
 /** A new id for a lease, a client session or a timeline. It is positive as a signed number, because clients print and parse it. */
@@ -15,7 +16,7 @@ const idMax = 2n ** 63n - 1n;
  */
 export function idAfter(last: bigint | null, random: Random): bigint {
   const next = last === null ? null : last + BigInt(random.integer(2 ** 24) + 1);
-  if (next !== null && next <= idMax) return next;
+  if (next !== null && next <= idMax) return skipOwnershipLeases(next);
   const first = randomId(random);
-  return first < idMin ? first + idMin : first;
+  return first < idMin ? first + idMin : skipOwnershipLeases(first);
 }

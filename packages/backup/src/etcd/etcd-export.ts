@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Fact, Lease, PositionedRecord } from '@quorate/kv';
 import { AuthTable, decodeHeader, decodeState, LeaseTable, SnapshotDecoder } from '@quorate/kv/internal';
 import { BinaryWriter, KeyValue } from '@quorate/protocol';
+import { isOwnershipLease } from '@quorate/protocol/internal';
 import { passedOn } from '@quorate/storage';
 import { BboltWriter } from './bbolt-writer.ts';
 import { bucketNames, metaKeys, revisionKey } from './etcd-layout.ts';
@@ -203,7 +204,7 @@ function encodeLease({ id, ttlSeconds, remainingMs, endDateMs }: Lease, dateMs: 
   const ttlField = 2 << 3;
   const remainingField = 3 << 3;
   const row = new BinaryWriter().uint32(idField).int64(id).uint32(ttlField).int64(ttlSeconds);
-  if (endDateMs === undefined) return row.finish();
+  if (endDateMs === undefined || isOwnershipLease(id)) return row.finish();
   // A slow clock gives no more than the last checkpoint has left. To etcd, 0 would mean the whole TTL.
   const remainingSeconds = Math.max(1, Math.ceil(Math.min(remainingMs, endDateMs - dateMs) / 1000));
   return row.uint32(remainingField).int64(remainingSeconds).finish();

@@ -19,6 +19,7 @@ import {
   type RequestOp,
   TxnRequest,
 } from '@quorate/protocol';
+import { ownershipLeaseId } from '@quorate/protocol/internal';
 import { seededRandom } from '@quorate/raft/testing';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 import { etcdDatabasePages } from './export-stream.ts';
@@ -210,6 +211,16 @@ test('a granted lease has no remaining time, to which etcd would shorten every r
   assert.equal(source.store.lease(7n)?.remainingMs, 2_000);
   await source.export();
   assert.deepEqual(await source.values('lease'), [Uint8Array.of(8, 7, 16, 60)]);
+});
+
+test('an ownership lease has no remaining time either', async () => {
+  const [granted, owned] = [new Source(), new Source()];
+  const leaseGrant = { ID: ownershipLeaseId(7n), TTL: 60 };
+  granted.apply({ $case: 'leaseGrant', leaseGrant });
+  owned.apply({ $case: 'raiseVersion', raiseVersion: { version: 4, isNilext: false } });
+  owned.apply({ $case: 'leaseGrant', leaseGrant: { ...leaseGrant, forKeys: true } }, 100_000);
+  for (const source of [granted, owned]) await source.export({ dateMs: 140_000 });
+  assert.deepEqual(await owned.values('lease'), await granted.values('lease'));
 });
 
 test('a scrypt password is left out and named, and etcd will take a new one', async () => {

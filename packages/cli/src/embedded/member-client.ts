@@ -8,6 +8,7 @@ import {
   networkConnector,
   parseEndpoint,
 } from '@quorate/client';
+import { ownershipCountsDowntime } from '@quorate/client/internal';
 import { messageLimits } from '../message-limits.ts';
 import { LocalConnection, type LocalMember } from './local-client.ts';
 import { MajorityCutoff } from './majority-cutoff.ts';
@@ -15,7 +16,7 @@ import type { OpenMemberOptions } from './member-options.ts';
 
 const localAddress = 'this-process:1';
 
-export type MemberClientOptions = Pick<OpenMemberOptions, 'user' | 'clientTls'> & {
+export type MemberClientOptions = Pick<OpenMemberOptions, 'user' | 'clientTls' | 'members'> & {
   /** The URLs that the member announces to clients, and to its peers. */
   readonly clientUrls: readonly string[];
   readonly peerUrls: readonly string[];
@@ -29,13 +30,15 @@ export class MemberClient extends QuorateClient {
   readonly #member: LocalMember;
   #isClosed = false;
 
-  constructor(member: LocalMember, { user, clientTls, clientUrls, peerUrls }: MemberClientOptions) {
+  constructor(member: LocalMember, { user, clientTls, members, clientUrls, peerUrls }: MemberClientOptions) {
     // A client whose endpoint has TLS ignores members without it, so it never sends in the clear what the member protects.
     const isSecure =
       clientTls !== undefined || [...clientUrls, ...peerUrls].some((url) => url.startsWith('https:'));
     const options = {
       endpoints: `${isSecure ? 'https' : 'http'}://${localAddress}`,
       ...messageLimits,
+      // Such a member stops with the program, so nothing runs that could end the leases of a program that has crashed.
+      [ownershipCountsDowntime]: members === undefined,
       ...(clientTls === undefined ? {} : { tls: clientTls }),
       ...(user === undefined ? {} : { user }),
     };

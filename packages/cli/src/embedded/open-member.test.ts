@@ -77,6 +77,44 @@ test('is not ready if it is closed first, whether or not the program asks', asyn
   await refusal;
 });
 
+for (const isAlone of [true, false]) {
+  const title = isAlone
+    ? 'without members, downtime ends locks, leaderships, registrations and runs, but no lease that the program grants'
+    : 'with members, downtime ends no lock, leadership, registration or run';
+  test(title, async (context) => {
+    const { members, open } = await setUp(context);
+    const options = isAlone ? {} : { members: { a: members.a } };
+    const first = await open('a', options);
+    const { client } = first;
+    const hour = { ttlSeconds: 3_600 };
+    await first.ready;
+    await client.lock('owned/lock', hour);
+    await client.namespace('owned/').tryLock('tried', hour);
+    await client.campaign('owned/campaign', 'a', hour);
+    await (await client.register('owned/service', 'a', hour)).ready;
+    const [leading, running] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const work = (begun: () => void, signal: AbortSignal) => (begun(), once(signal, 'abort'));
+    await client.lead('owned/lead', ({ signal }) => work(leading.resolve, signal), hour);
+    await client.schedule('job', '* * * * * *', ({ signal }) => work(running.resolve, signal), hour);
+    await Promise.all([leading.promise, running.promise]);
+    const lease = await client.grantLease(hour);
+    await client.lock('owned/given', { lease });
+    const leases = await client.leases();
+    assert.equal(leases.length, 7);
+    for (const id of leases) assert.equal((await client.leaseStatus(id))?.forKeys, undefined);
+    await first.close();
+
+    const { now } = Date;
+    context.mock.method(Date, 'now', () => now() + 2 * 3_600_000);
+    const second = await open('a', options);
+    await second.ready;
+    const taken = await second.client.tryLock('owned/lock', hour);
+    assert.equal(taken !== null, isAlone);
+    await taken?.release();
+    assert.deepEqual(new Set(await second.client.leases()), new Set(isAlone ? [lease.id] : leases));
+  });
+}
+
 test('says that it is not where the others call it', async (context) => {
   const { members, elsewhere, open } = await setUp(context);
   await (await open('a', { members })).close();

@@ -7,6 +7,7 @@ import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { noOptions } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { grantOwnershipLease } from './grant-ownership-lease.ts';
 import type { QueueClient } from './ownership.ts';
 import { type SupervisionOptions, Supervisor } from './supervisor.ts';
 
@@ -236,7 +237,7 @@ export class KeptRegistration implements Registration {
     this.#lease = null;
     this.#keptBy = null;
     const { ttlSeconds, signal } = this.#supervisor;
-    this.#lease = await this.#client.grantLease({ ttlSeconds, signal });
+    this.#lease = await grantOwnershipLease(this.#client, this.#caller, { ttlSeconds, signal });
     return this.#lease;
   }
 

@@ -53,6 +53,17 @@ test('an import takes no key from a live lease, unless it is asked to overwrite 
   assert.deepEqual(await areHeld(), [true, true, false]);
 });
 
+test('the locks and registrations of a single embedded member are leased keys, although they count downtime', async () => {
+  await using lock = await client.lock('o/lock', { ttlSeconds: hour });
+  await using registration = await client.register('o/service', 'here', { ttlSeconds: hour });
+  await registration.ready;
+  const { stdout: file } = await quorate('export o/');
+  assert.equal(file.match(/"leased":true/g)?.length, 2);
+  const { stdout } = await quorate('import --json', file.replace('"here"', '"elsewhere"'));
+  assert.deepEqual(JSON.parse(stdout), { created: 0, overwritten: 0, unchanged: 1, expired: 0, leased: 1 });
+  await client.put('o/guarded', '', { held: lock.held });
+});
+
 test("a key that has the file's value gets the file's expiry", async () => {
   const ttls = { 'e/permanent': Infinity, 'e/longer': 9 * hour, 'e/shorter': hour };
   for (const [key, ttlSeconds] of Object.entries(ttls))

@@ -254,6 +254,19 @@ describe('undo', () => {
     }
   });
 
+  test("a snapshot does not bring back the ended lock and registration of a single member's own client", async () => {
+    const lock = await member.client.lock('owned/lock', { ttlSeconds: 3_600 });
+    const registration = await member.client.register('owned/service', 'here', { ttlSeconds: 3_600 });
+    await registration.ready;
+    const { revision } = await client.put('owned/ttl', 'kept', { ttlSeconds: 3_600 });
+    const file = join(directory, 'owned.snapshot');
+    await member.saveBackup(file);
+    await Promise.all([lock.release(), registration.close()]);
+    await client.compact((await client.put('owned/ttl', 'changed')).revision);
+    await undo('owned/', revision, `--yes --snapshot ${file}`);
+    assert.equal(await state('owned/'), 'ttl=kept');
+  });
+
   test('what exceeds a transaction is written in parts, also if it is compacted after the preview', async () => {
     const value = 'v'.repeat(400_000);
     const to = await fill('f/', 'abcd', value);

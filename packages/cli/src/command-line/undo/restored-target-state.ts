@@ -11,6 +11,7 @@ import {
   targetStateInStore,
 } from '@quorate/client/internal/undo';
 import { EngineError, type Store, thisMember } from '@quorate/kv';
+import { isOwnershipLease } from '@quorate/protocol/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { CliError, usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
@@ -85,6 +86,8 @@ export class RestoredTargetState implements AsyncDisposable {
 
 /** Its timestamps are the cluster's. A snapshot may be later than the revision, and then lacks the leases that have ended since. */
 function leaseIn(store: Store, revision: number, id: bigint): TargetLease {
+  // The owner has renewed or released it since, so the end that the backup has says nothing.
+  if (isOwnershipLease(id)) return 'ended';
   const lease = store.lease(id) ?? store.emptiedLease(id);
   const { clusterVersion, version4EndRevision } = store.versions;
   const mayHaveForgotten = clusterVersion === forgetfulVersion || revision < version4EndRevision;

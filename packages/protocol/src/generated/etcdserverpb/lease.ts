@@ -13,6 +13,7 @@ export type LeaseGrantRequest = {
   /**
    * Quorate's own, ignored before cluster version 4. The lease is only a time to live that keys share: it counts the time in
    * which the cluster is stopped, and after its first minute it may be unlisted when it has no keys. At version 4 it then ends.
+   * With an ID from 0x6c6f630000000000 to 0x6c6f63ffffffffff it is the lease of a lock or another owner that counts downtime.
    */
   forKeys?: boolean | undefined;
 };
@@ -418,7 +419,7 @@ export type LeaseTimeToLiveResponse = {
   keys: Uint8Array[];
   /**
    * Quorate's own. True if the lease is only the time to live of keys: it came with a put, or was granted `for_keys`. Absent
-   * for other leases, for those from before cluster version 4, and in the answers of release 0.3.0.
+   * for other leases, for the reserved IDs of locks, for those from before cluster version 4, and in the answers of release 0.3.0.
    */
   forKeys?: boolean | undefined;
 };

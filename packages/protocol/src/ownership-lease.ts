@@ -1,0 +1,21 @@
+/**
+ * An *ownership lease* belongs to a lock, a leader, a registration or a job, and counts downtime. It is granted `for_keys`,
+ * so that the log has its end as a wall-clock time. Only its id tells it from the TTL of keys: these 2^40 ids are reserved for it.
+ * The range is in stored data, so it cannot change.
+ */
+const firstId = 0x6c6f_6300_0000_0000n;
+const idCount = 2n ** 40n;
+
+export function isOwnershipLease(id: bigint): boolean {
+  return id >= firstId && id < firstId + idCount;
+}
+
+/** The id of an ownership lease, made of the low 40 bits of a random number. */
+export function ownershipLeaseId(randomBits: bigint): bigint {
+  return firstId + (randomBits % idCount);
+}
+
+/** Moves an id that a member has chosen out of the reserved range. */
+export function skipOwnershipLeases(id: bigint): bigint {
+  return isOwnershipLease(id) ? id + idCount : id;
+}
