@@ -181,6 +181,16 @@ test('gets wait for a member to start, and each keeps its time limit and its sig
   assert.deepEqual(new Set(await waiting), new Set([null]));
 });
 
+test('at a member that has restarted without a majority, gets go alone and fail alike', async (context) => {
+  const { open, members, countBatches } = await setUp(context);
+  const both = await Promise.all([open('a', { members }), open('b', { members })]);
+  await both[0].client.put('key', 'value', patient);
+  await Promise.all(both.map((member) => member.close()));
+  const { client } = await open('a', { members });
+  assert.equal((await commonFailure(client, { timeoutMs: 500 })).isOutage, true);
+  assert.equal(countBatches(), 0);
+});
+
 test('the gets of a batch say why the member has stopped', async (context) => {
   const { open, members } = await setUp(context);
   const [a, b] = await Promise.all([open('a', { members }), open('b', { members })]);
