@@ -420,6 +420,23 @@ test('every size takes the binary units of Kubernetes', () => {
     assert.throws(() => parse({ flags: ['--quota-backend-bytes', size] }), /is no size/, size);
 });
 
+test('a fractional size is rounded up to whole bytes, and an exact one gains no byte', () => {
+  const quotaOf = (size: string) =>
+    parse({ flags: ['--quota-backend-bytes', size] }).configuration.quotaBackendBytes;
+  for (const [size, bytes] of [
+    ['1.2Gi', 1_288_490_189],
+    ['1.1 GiB', 1_181_116_007],
+    ['0.001Ti', 1_099_511_628],
+    ['1.500Gi', 1.5 * 2 ** 30],
+    ['1073741824.5', 2 ** 30 + 1],
+    ['1.00000000000000000001Gi', 2 ** 30 + 1],
+  ] as const)
+    assert.equal(quotaOf(size), bytes, size);
+  for (const size of ['1.Gi', '.5Gi', '1.2.3Gi', '-1.2Gi', `${'9'.repeat(400)}.5Gi`])
+    assert.throws(() => quotaOf(size), /is no size/, size);
+  assert.throws(() => parse({ flags: ['--max-request-bytes', '16.0000001Mi'] }), /is no size/);
+});
+
 test('a quota above 8 GiB causes a warning', () => {
   assert.deepEqual(parse({ flags: ['--quota-backend-bytes', '8GiB'] }).warnings, []);
   const [warning = ''] = parse({ flags: ['--quota-backend-bytes', '8.5GiB'] }).warnings;

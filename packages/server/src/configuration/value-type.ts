@@ -143,14 +143,14 @@ const byteUnits: ReadonlyMap<string, number> = new Map([
   ['Ti', 1024 ** 4],
 ]);
 
-/** A size in bytes, as a number or with a binary unit: `1572864`, `1.5MiB`, or `1.5Mi` as in Kubernetes. */
+/** A size in bytes, as a number or with a binary unit: `1572864`, `1.5MiB`, or `1.5Mi` as in Kubernetes. Rounds up to whole bytes. */
 export function byteSize(range: { min: number; max: number }): ValueType<number> {
   const { min, max } = range;
   const limits = `${formatBytes(min)} to ${formatBytes(max)}`;
   const parseText = (value: string): number => {
-    const match = /^([0-9]+(?:\.[0-9]+)?) ?([KMGT]i|)B?$/.exec(inDecimal(value));
-    const bytes =
-      match === null ? Number.NaN : Number(match[1]) * (byteUnits.get(match[2] ?? '') ?? Number.NaN);
+    const match = /^([0-9]+)(?:\.([0-9]+))? ?([KMGT]i|)B?$/.exec(inDecimal(value));
+    const [, whole, fraction = '', unit = ''] = match ?? [];
+    const bytes = whole === undefined ? Number.NaN : roundedUp(whole, fraction, byteUnits.get(unit) ?? 1);
     if (!Number.isSafeInteger(bytes) || bytes < min || bytes > max) {
       throw new MalformedValue(`"${value}" is no size of ${limits}; write it as 1572864 or 1.5MiB`);
     }
@@ -163,6 +163,12 @@ export function byteSize(range: { min: number; max: number }): ValueType<number>
     parseFileValue: (value) => parseText(scalarText(value)),
     format: formatBytes,
   };
+}
+
+/** Multiplies the digits of a decimal number by a unit. It uses integers, because a floating-point product can miss a byte. */
+function roundedUp(whole: string, fraction: string, unitBytes: number): number {
+  const scale = 10n ** BigInt(fraction.length);
+  return Number((BigInt(whole + fraction) * BigInt(unitBytes) + scale - 1n) / scale);
 }
 
 /** Like in etcd, 0 means the default. */
