@@ -123,6 +123,18 @@ export const replicaMutations: readonly Mutation[] = [
     detectors: [simulate(10, '--scenario', 'pipelined-writes')],
   },
   {
+    name: 'unblocked-writes-not-sorted',
+    fault: 'the blocked writes of a pipeline are proposed after those that arrived later',
+    edits: [
+      {
+        file: `${replica}/driver/pending-writes.ts`,
+        find: '    blocked.clear();\n    this.#isSorted = false;\n',
+        replace: '    blocked.clear();\n',
+      },
+    ],
+    detectors: [tests(`${replica}/driver/pending-writes.test.ts`)],
+  },
+  {
     name: 'proposed-again-too-soon',
     fault: 'a write is proposed again although its first proposal may still commit',
     edits: [

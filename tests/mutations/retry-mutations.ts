@@ -48,6 +48,19 @@ export const retryMutations: readonly Mutation[] = [
     detectors: [anyMode],
   },
   {
+    name: 'stopped-member-hides-earlier-attempt',
+    fault:
+      'the client reports the refusal of a stopped member, although an earlier attempt may have taken effect',
+    edits: [
+      {
+        file: `${client}/calls/retries.ts`,
+        find: 'throw call.uncertain ?? error;',
+        replace: 'throw error;',
+      },
+    ],
+    detectors: [tests(`${client}/calls/retries.test.ts`)],
+  },
+  {
     name: 'open-write-acknowledged',
     fault: 'the client tells the cluster that it has the answers of writes that are still under way',
     edits: [

@@ -2,9 +2,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import test from 'node:test';
+import { networkConnector } from './network-connector.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import type { QuorateError } from '../quorate-error.ts';
+import { FakeCluster } from '../testing/fake-cluster.ts';
+import { InstantClock } from '../testing/instant-clock.ts';
 import type { Fault } from '../testing/fake-member.ts';
+import { SharedApi } from '../testing/shared-api.ts';
 import { startClient } from '../testing/start-client.ts';
 import { inTestNamespace } from '../testing/test-namespace.ts';
 
@@ -37,6 +41,29 @@ test('a write is not retried when its connection breaks, because its outcome is 
   );
   assert.equal(await client.get('before'), null);
   assert.equal((await client.get('after'))?.text(), 'x');
+});
+
+test('a write whose answer was lost keeps its unknown outcome when a stopped member refuses the retry', async (context) => {
+  await using cluster = await FakeCluster.start(1, new SharedApi({ hasSessions: true }));
+  const options = { endpoints: cluster.endpoints, clock: new InstantClock(), hedging: false };
+  const overNetwork = networkConnector(options);
+  const { faults } = cluster.member(0);
+  let hasFaults = false;
+  const stopped = { cause: 'has stopped', hint: '', hasStopped: true } as const;
+  const condition = () => ({
+    member: 'member a',
+    trouble: hasFaults && faults.length === 0 ? stopped : null,
+  });
+  const client = inTestNamespace(
+    new QuorateClient({ ...options, connect: (...to) => Object.assign(overNetwork(...to), { condition }) }),
+  );
+  context.after(() => client.close());
+  await client.put('a', '1');
+  faults.push({ kind: 'disconnect', when: 'after' }, noLeader);
+  hasFaults = true;
+  await assert.rejects(client.put('a', '2'), { outcome: 'unknown' });
+  assert.equal(faults.length, 0, 'the write was retried');
+  assert.equal((await client.get('a'))?.text(), '2');
 });
 
 test('a write is sent to the next endpoint when the first refuses connections', async (context) => {

@@ -270,6 +270,19 @@ test('the rest of a group waits for the batch that has its first part, and other
   }
 });
 
+test('the rest of a group is proposed before writes that arrived while it was blocked', () => {
+  const { writes, add, take } = numberedWrites();
+  const group = {};
+  void add(1, { group });
+  assert.deepEqual(take(2), [1]);
+  void add(1, { group });
+  assert.deepEqual(take(2), []);
+  void add(1, { group });
+  void add(1);
+  writes.settle(1, { ok: true, response });
+  assert.deepEqual(take(2), [2, 3, 4]);
+});
+
 test('a full batch still takes the rest of a group that it has begun', () => {
   for (const [others, bytes] of [
     [1023, 1],
