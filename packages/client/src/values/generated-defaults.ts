@@ -12,6 +12,7 @@ import {
   type Trial,
   withFields,
 } from './json-trees.ts';
+import { type Classification, SharedClassifications } from './shared-classifications.ts';
 
 /** An input with defaults, the paths of those, and what the schema makes of it. */
 type Completed = { readonly input: unknown; readonly paths: readonly Path[]; readonly value: unknown };
@@ -42,6 +43,7 @@ type Known = {
   readonly generated: Set<string>;
   /** By depth and name, the writes in which a field has had a new value that was constant. */
   readonly derived: Map<string, number>;
+  readonly shared: SharedClassifications;
 };
 const knownOf = new WeakMap<object, Known>();
 
@@ -51,7 +53,12 @@ const knownOf = new WeakMap<object, Known>();
  */
 export async function completeDefaults(schema: object, write: Write): Promise<Completion> {
   const { given, first } = write;
-  const known = knownOf.get(schema) ?? { constant: new Set(), generated: new Set(), derived: new Map() };
+  const known = knownOf.get(schema) ?? {
+    constant: new Set(),
+    generated: new Set(),
+    derived: new Map(),
+    shared: new SharedClassifications(derivedMin),
+  };
   knownOf.set(schema, known);
   const filled = differences(given, first.output).filter(
     (path) =>
@@ -61,10 +68,12 @@ export async function completeDefaults(schema: object, write: Write): Promise<Co
       !known.constant.has(labelOf(first.output, path)),
   );
   if (filled.length === 0) return null;
+  const startedAtMs = performance.now();
   const named = await askedByName(write, filled);
+  const runMs = performance.now() - startedAtMs;
   const isUnnamed = (path: Path): boolean => !named.has(path);
   const areComputed = filled.some(isUnnamed) && (await isComputed(write, filled.filter(isUnnamed)));
-  const found = await generatedAmong(write, areComputed ? [...named] : filled, known);
+  const found = await generatedAmong(write, areComputed ? [...named] : filled, known, runMs);
   const defaults = found.filter((path) => named.has(path));
   for (const group of byName(found.filter(isUnnamed)))
     if (!(await isComputed(write, group))) for (const path of group) defaults.push(path);
@@ -78,7 +87,7 @@ export async function completeDefaults(schema: object, write: Write): Promise<Co
     let more = await readBack(write, [...before, ...group], 'exactly');
     if (more === null && (group.some((path) => named.has(path)) || !(await isUnknown(write, group)))) {
       // Only a default that is seen to change is a reason to refuse a write.
-      const generated = await changingAmong(write, group);
+      const generated = await changingAmong(write, group, known, runMs);
       if (generated.length > 0) {
         more = await readBack(write, [...before, ...generated], 'as JSON');
         if (more === null && !(await isOverwritten(write, generated)))
@@ -94,7 +103,12 @@ export async function completeDefaults(schema: object, write: Write): Promise<Co
 }
 
 /** Those for which the schema asks for the time or a random number, or which differ between runs. */
-async function generatedAmong(write: Write, paths: readonly Path[], known: Known): Promise<readonly Path[]> {
+async function generatedAmong(
+  write: Write,
+  paths: readonly Path[],
+  known: Known,
+  runMs: number,
+): Promise<readonly Path[]> {
   if (paths.length === 0) return paths;
   const { output } = write.first;
   const { output: second = output } = await write.trial(write.given);
@@ -104,37 +118,80 @@ async function generatedAmong(write: Write, paths: readonly Path[], known: Known
       !hasRecentTime(fieldAt(output, path)) &&
       !known.generated.has(labelOf(output, path)),
   );
+  if (steady.length === 0) return paths;
+  const reads = await countReads(write, write.given);
+  const generated = new Set(
+    await known.shared.generatedAmong({
+      paths: steady,
+      // Two branches of a union may give a field the same value, although only one of them reads the clock.
+      keyOf: (path) => JSON.stringify([reads, path, fieldAt(output, path)]),
+      groupOf: (path) => (isDerived(known, path) ? undefined : nameOf(path)),
+      classify: (open) => classify(write, open, known, reads),
+      runMs,
+    }),
+  );
+  for (const path of steady)
+    remember(generated.has(path) ? known.generated : known.constant, labelOf(output, path));
+  const constant = new Set(steady.filter((path) => !generated.has(path)));
+  return paths.filter((path) => !constant.has(path));
+}
+
+/** Finds the generated defaults among those that were the same in two runs. `reads` is the count for the given input. */
+async function classify(
+  write: Write,
+  steady: readonly Path[],
+  known: Known,
+  reads: number,
+): Promise<Classification> {
   const constant = new Set(steady);
   // Each key of a record is another name, so they are tried together first.
-  if (steady.length > 0 && (await readsChangingSource(write, steady)))
-    for (const group of steady.length <= runsMax ? steady.map((path) => [path]) : byName(steady))
-      if (await readsChangingSource(write, group)) for (const path of group) constant.delete(path);
-  const untried = [...constant].filter((path) => (known.derived.get(nameOf(path)) ?? 0) < derivedMin);
-  // Only a schema that awaits can have read the clock unseen. The others need not wait for it.
-  for (const path of await varying(write, untried, write.isAsync)) constant.delete(path);
-  for (const path of steady) {
-    remember(constant.has(path) ? known.constant : known.generated, labelOf(output, path));
+  if (await readsChangingSource(write, steady, reads)) {
+    const groups = steady.length <= runsMax ? steady.map((path) => [path]) : byName(steady);
+    const areChanging = await Promise.all(groups.map((group) => readsChangingSource(write, group, reads)));
+    for (const path of groups.filter((_, index) => areChanging[index]).flat()) constant.delete(path);
   }
+  const untried = [...constant].filter((path) => !isDerived(known, path));
+  // Only a schema that awaits can have read the clock unseen. The others need not wait for it.
+  const { generated, isConclusive } = await varying(write, untried, write.isAsync);
+  for (const path of generated) constant.delete(path);
   for (const name of new Set([...constant].map(nameOf))) {
     if (known.derived.size >= knownMax) known.derived.clear();
     known.derived.set(name, (known.derived.get(name) ?? 0) + 1);
   }
-  return paths.filter((path) => !constant.has(path));
+  return { generated: steady.filter((path) => !constant.has(path)), isConclusive };
 }
 
-/** Whether the schema asks for the time or a random number more often if these fields are missing. */
-async function readsChangingSource(write: Write, paths: readonly Path[]): Promise<boolean> {
-  const readsFor = (input: unknown): Promise<number> => countChangingReads(() => write.trial(input));
-  return (await readsFor(write.given)) > (await readsFor(completed(write, paths)));
+function isDerived(known: Known, path: Path): boolean {
+  return (known.derived.get(nameOf(path)) ?? 0) >= derivedMin;
+}
+
+/** Whether the schema asks for the time or a random number more often if these fields are missing. `reads` is the count without them. */
+async function readsChangingSource(write: Write, paths: readonly Path[], reads: number): Promise<boolean> {
+  return reads > 0 && reads > (await countReads(write, completed(write, paths)));
+}
+
+async function countReads({ trial }: Write, input: unknown): Promise<number> {
+  return countChangingReads(() => trial(input));
 }
 
 /** Those that differ between runs, or would if a test had not stopped the clock. */
-async function changingAmong(write: Write, group: readonly Path[]): Promise<readonly Path[]> {
-  const varied = await varying(write, group);
+async function changingAmong(
+  write: Write,
+  group: readonly Path[],
+  known: Known,
+  runMs: number,
+): Promise<readonly Path[]> {
+  const varied = await known.shared.generatedAmong({
+    paths: group,
+    keyOf: (path) => JSON.stringify(['unstorable', path, fieldAt(write.first.output, path)]),
+    classify: (open) => varying(write, open),
+    runMs,
+  });
   if (varied.length > 0) return varied;
   const now = new Date().toJSON();
   const present = group.filter((path) => fieldAt(write.first.output, path) === now);
-  return present.length > 0 && (await readsChangingSource(write, present)) ? present : [];
+  if (present.length === 0) return [];
+  return (await readsChangingSource(write, present, await countReads(write, write.given))) ? present : [];
 }
 
 /**
@@ -214,7 +271,7 @@ async function isOverwritten(write: Write, paths: readonly Path[]): Promise<bool
   if (first.output === undefined) return false;
   if (paths.every((path) => agreeAt(first.output, without.output, path))) return true;
   if (paths.every((path) => hasGrown(write.first.output, first.output, path))) return true;
-  return (await varying({ ...write, given, first }, paths)).length > 0;
+  return (await varying({ ...write, given, first }, paths)).generated.length > 0;
 }
 
 /** Whether the array with this item has become longer, because a transform has appended another item behind the stored one. */
@@ -252,7 +309,9 @@ async function readBack(
   // Another field may have changed because it is generated, and not because of the stored defaults.
   const { output: again } = await trial(input);
   const suspects = changed.filter((path) => agreeAt(output, again, path));
-  return (await varying(write, suspects)).length === suspects.length ? { input, paths, value } : null;
+  return (await varying(write, suspects)).generated.length === suspects.length
+    ? { input, paths, value }
+    : null;
 }
 
 /** The depth, name and value of a field, which are the same in any item of an array or a record. */
@@ -260,22 +319,29 @@ function labelOf(tree: unknown, path: Path): string {
   return JSON.stringify([path.length, path.at(-1), fieldAt(tree, path)]);
 }
 
-/** The fields that are seen to differ from the first run, when the schema runs on the same input again. With `later`, the last run is a millisecond later. */
+/**
+ * The fields that are seen to differ from the first run, when the schema runs on the same input again. With `later`, the last run is
+ * a millisecond later. One run often settles the question. If it does not, the other runs of an asynchronous schema start together.
+ */
 async function varying(
-  { given, first, trial }: Write,
+  { given, first, trial, isAsync }: Write,
   paths: readonly Path[],
   later = true,
-): Promise<Path[]> {
+): Promise<Classification> {
   const found = new Set<Path>();
   // A schema's defaults read this clock, and not the client's.
   const startedAtMs = paths.length === 0 ? 0 : Date.now();
-  for (let run = 1; run <= runsMax && found.size < paths.length; run += 1) {
+  let [runs, isConclusive] = [0, true];
+  const run = async (): Promise<void> => {
+    runs += 1;
     // A timer would not do, because a test may have stopped the timers.
-    if (later && run === runsMax && Date.now() === startedAtMs)
+    if (later && runs === runsMax && Date.now() === startedAtMs)
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
     const { output } = await trial(given);
-    if (output === undefined) break;
-    for (const path of paths) if (!agreeAt(first.output, output, path)) found.add(path);
-  }
-  return [...found];
+    if (output === undefined) isConclusive = false;
+    else for (const path of paths) if (!agreeAt(first.output, output, path)) found.add(path);
+  };
+  const isOpen = (): boolean => isConclusive && runs < runsMax && found.size < paths.length;
+  while (isOpen()) await Promise.all(Array.from({ length: isAsync && runs > 0 ? runsMax - runs : 1 }, run));
+  return { generated: [...found], isConclusive };
 }
