@@ -29,6 +29,7 @@ export const costlyFiles: readonly string[] = [
   'packages/cli/src/test-cluster/live-values.test.ts',
   'packages/cli/src/test-cluster/register.test.ts',
   'packages/cli/src/test-cluster/reserved-turns.test.ts',
+  'packages/cli/src/test-cluster/stored-output.test.ts',
   'packages/cli/src/test-cluster/test-cluster.test.ts',
   'packages/cli/src/test-cluster/transact.test.ts',
   'packages/client/src/calls/client-sessions.test.ts',
