@@ -169,6 +169,26 @@ test('a new input that equals the old output is stored if it is the only change,
   }
 });
 
+test('a field that is taken for new input gives one warning, unless it is declared as input', async (t) => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const warn = t.mock.method(process, 'emitWarning', () => {});
+  const holds = cluster.client.values('holds/', z.object({ deposit: cents }));
+  const copy = async (key: string, asInput: boolean): Promise<void> => {
+    await holds.put(key, { deposit: 12.5 });
+    await holds.update(key, (hold) => ({ ...(hold ?? assert.fail()) }), { asInput });
+    assert.deepEqual(await holds.get(key), { deposit: 125_000 });
+  };
+  await copy('a', true);
+  assert.equal(warn.mock.callCount(), 0);
+  await copy('b', false);
+  await copy('c', false);
+  assert.equal(warn.mock.callCount(), 1);
+  assert.match(
+    String(warn.mock.calls[0]?.arguments[0]),
+    /"holds\/b" has "deposit".*asInput: true.*store: 'output'/,
+  );
+});
+
 test('every generated default that reads back as itself is stored, and no other', async () => {
   await using cluster = await openTestCluster({ members: 1 });
   // A generated default may give the same value in many runs, so this one stands for all of them.

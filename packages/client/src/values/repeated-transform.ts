@@ -17,6 +17,13 @@ type Stages = {
 /** The very objects that the program writes, and that it got from the read. */
 type Objects = { readonly input: unknown; readonly output: unknown };
 
+/** A field that the schema would transform again. `isNewInput` if the program probably means it as input, so that the write goes on. */
+type RepeatedTransform = { readonly path: Path; readonly isNewInput: boolean };
+
+/** The names of the fields that this process has warned of. */
+const warnedNames = new Set<string>();
+const warnedNamesMax = 16;
+
 /**
  * Finds a field that the program writes back as it was read, and that changes because the schema transforms it again.
  *
@@ -29,7 +36,7 @@ export async function findRepeatedTransform(
   stages: Stages,
   objects: Objects,
   trial: Trial,
-): Promise<Path | undefined> {
+): Promise<RepeatedTransform | undefined> {
   const changed: Path[] = [];
   restore(stages, [], changed);
   if (changed.length === 0) return undefined;
@@ -41,28 +48,41 @@ export async function findRepeatedTransform(
   const repeated = suspects.filter(
     (path) => !agreeAt(intended, stages.next, path) && agreeAt(again, stages.next, path),
   );
-  return isNewInput(stages, objects, repeated) ? undefined : repeated[0];
+  if (repeated[0] === undefined) return undefined;
+  const field = newInputAmong(stages, objects, repeated);
+  return { path: field ?? repeated[0], isNewInput: field !== undefined };
+}
+
+/** Warns that a field counts as new input, once for each name of a field. An unchanged copy of the output looks the same. */
+export function warnOfNewInput(key: string, path: Path): void {
+  const name = path.findLast((step) => !/^\d+$/.test(step)) ?? '';
+  if (warnedNames.has(name) || warnedNames.size >= warnedNamesMax) return;
+  warnedNames.add(name);
+  process.emitWarning(
+    `the new value of ${JSON.stringify(key)} has ${JSON.stringify(path.join('.'))} as it was read. It is stored as new input, so the schema transforms it a second time. ` +
+      "If you mean that, give the option { asInput: true }. Otherwise convert the field back, or use a view with { store: 'output' }, which transforms nothing twice.",
+    { type: 'QuorateWarning', code: 'QUORATE_AMBIGUOUS_FIELD' },
+  );
 }
 
 /**
- * Whether the write would be pointless unless the field is new input: it is the only such field, every other one is as it was
+ * The field that must be new input, or the write would be pointless: it is the only such field, every other one is as it was
  * read or stored, and the program has built the objects around it. Of two such fields, one may well be untouched.
  */
-function isNewInput(
+function newInputAmong(
   { stored, read, given, next }: Stages,
   objects: Objects,
   paths: readonly Path[],
-): boolean {
+): Path | undefined {
   const [field, second] = paths.flatMap((path) =>
     differences(fieldAt(given, path), fieldAt(next, path), path),
   );
-  if (field === undefined || second !== undefined) return false;
+  if (field === undefined || second !== undefined) return undefined;
   const parents = [[], ...field.slice(0, -1).map((_, index) => field.slice(0, index + 1))];
   const isHandedBack = (path: Path): boolean =>
     fieldAt(objects.input, path) === fieldAt(objects.output, path);
-  return (
-    !parents.some(isHandedBack) && differences(given, read).every((path) => agreeAt(given, stored, path))
-  );
+  const isOnlyChange = differences(given, read).every((path) => agreeAt(given, stored, path));
+  return isOnlyChange && !parents.some(isHandedBack) ? field : undefined;
 }
 
 /** Returns `given` with the stored form of each field that is untouched but would change. Adds their paths to `found`. */
