@@ -73,6 +73,11 @@ const clientWrites: Writes = {
 };
 
 const viewWrites: Writes = {
+  expire: [
+    (c, o) => c.values('').expire('text', 600, o),
+    (c, o) => c.values('').expire('n', Infinity, o),
+    (c, o) => c.values('').expire('new', 600, o),
+  ],
   put: [(c, o) => c.values('').put('n', 2, o), (c, o) => c.values('').put('n', 2, { ...o, ttlSeconds: 600 })],
   putIfMissing: [
     (c, o) => c.values('').putIfMissing('n', 2, o),
@@ -91,7 +96,7 @@ const otherClientMethods = `
   grantLease createLease renewLease revokeLease leaseStatus leases lock tryLock campaign lead leader observe register schedule
   members addMember removeMember updateMember promoteMember moveLeader status diagnose release health alarms clearAlarm
   clusterVersion raiseClusterVersion hashKv revisionTimes snapshot`;
-const otherViewMethods = 'get getEntry getMany in list watch live liveMap';
+const otherViewMethods = 'get getEntry getMany ttl in list watch live liveMap';
 
 function methodsOf(owner: object): string[] {
   return Object.entries(Object.getOwnPropertyDescriptors(Object.getPrototypeOf(owner)))

@@ -106,3 +106,18 @@ test('an update that cannot succeed ends, and the next one runs', async () => {
   await assert.rejects(nested, { code: 'deadline-exceeded' });
   assert.equal(await next, 2);
 });
+
+test('expire and ttl of a view use its prefix, and leave the value as it is', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const cents = z.number().transform((euros) => euros * 100);
+  const holds = cluster.client.namespace('shop/').values('holds/', z.object({ cents }));
+  assert.deepEqual([await holds.ttl('a'), await holds.expire('a', 3_600)], [null, false]);
+  await holds.put('a', { cents: 12.5 });
+  assert.deepEqual([await holds.ttl('a'), await holds.expire('a', 3_600)], [Infinity, true]);
+  assert(Number.isFinite(await holds.ttl('a')));
+  const { lease } = (await cluster.client.get('shop/holds/a')) ?? assert.fail();
+  assert.equal((await cluster.client.leaseStatus(lease))?.ttlSeconds, 3_600);
+  assert.equal(await holds.expire('a', Infinity), true);
+  assert.deepEqual([await holds.ttl('a'), await holds.get('a')], [Infinity, { cents: 1_250 }]);
+  await assert.rejects(holds.expire('a', 60, { NX: true } as never), { code: 'invalid-argument' });
+});
