@@ -9,7 +9,7 @@ type Fields = Record<string, unknown>;
 /** A schema that fills in defaults at once, and then awaits a lookup. It counts its runs. */
 function schemaWith(
   defaults: (given: Fields) => Fields,
-  lookUp = (_: Fields): Promise<unknown> => setImmediate(),
+  lookUp: (value: Fields) => Promise<unknown> = () => setImmediate(),
 ) {
   const counts = { runs: 0, running: 0, rounds: 0 };
   const validate = async (input: unknown) => {
