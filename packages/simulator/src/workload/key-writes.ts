@@ -43,15 +43,18 @@ const writes = {
       .transaction()
       .then(operation.range({ prefix: key }), operation.put(key, value))
       .commit(),
-  typed: ({ client, process, random }, { key, value }) => {
+  typed: ({ client, process, random }, { key, id, value }) => {
+    const pauseMs = random.exponential(3);
     const validate = async (): Promise<{ value: number }> => {
-      await process.sleep(random.exponential(3));
+      await process.sleep(pauseMs);
       return { value: Number(value) };
     };
-    return client.values('', { '~standard': { version: 1, validate } }).put(key, Number(value));
+    const store = id % 2 === 0 ? 'output' : 'input';
+    return client.values('', { '~standard': { version: 1, validate } }, { store }).put(key, Number(value));
   },
   increment: ({ client }, { key, id }) => client.increment(key, id),
-  expire: ({ client }, { key }) => client.expire(key, longTtlSeconds),
+  expire: ({ client }, { key, id }) =>
+    (id % 2 === 0 ? client.values('') : client).expire(key, longTtlSeconds),
   delete: ({ client }, { key }) => client.delete(key),
   remove: ({ client }, { key }) => client.remove(key),
   'delete-range': ({ client }, { key }) => client.deleteRange({ prefix: key }),

@@ -43,9 +43,12 @@ export async function reuseLeaseIds(
 /** Gives a new key a TTL afterwards, and resolves to its lease. */
 async function changeTtl({ client }: Program, key: string, ttlSeconds: number): Promise<bigint> {
   await client.put(key, 'v');
+  const values = client.values('');
   const before = await client.ttl(key);
-  const isFound = await client.expire(key, ttlSeconds);
-  const after = await client.ttl(key);
+  const isFound = await (ttlSeconds % 2 === 0
+    ? values.expire(key, ttlSeconds)
+    : client.expire(key, ttlSeconds));
+  const after = await values.ttl(key);
   // Other programs delete ranges, but none creates this key. If it exists now, it did during all those calls.
   const entry = await client.get(key);
   if (entry === null) throw new QuorateError('key-not-found', 'the key has expired or was deleted');
