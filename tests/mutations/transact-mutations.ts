@@ -58,9 +58,7 @@ export const transactMutations: readonly Mutation[] = [
   {
     name: 'transact-ignores-its-guard',
     fault: 'a former leader commits a transaction that `held` guards',
-    edits: [
-      { file: run, find: '[...conditions, ...this.#guards, ...attempt.guards]', replace: 'conditions' },
-    ],
+    edits: [{ file: run, find: ', ...this.#guards, ...attempt.guards],', replace: '],' }],
     detectors: [current],
   },
   {
