@@ -5,6 +5,8 @@ const dataBelowLock =
   'Any key below the name counted as a candidate, so data there blocked a lock for ever. ' +
   'The test makes its rival with a plain put, while every client names a candidate after its lease.';
 const wording = 'The wording of a message has changed. The code of the error and the exit code are the same.';
+const unixEndpoint =
+  'The test uses unix:// as its example of an unknown scheme. Clients now connect to Unix sockets.';
 
 /** Makes the key that a test puts with `replace` a true candidate, which is named after its lease. */
 function candidate(replace: string, name: string, lease: number, value: string): Amendment {
@@ -481,6 +483,17 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
           replace: 'a change of members alone moves nobody',
           with: 'changing members does not update a stored address',
         },
+      ],
+    },
+  },
+  {
+    releases: ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'],
+    file: 'commands/client-commands.test.ts',
+    kind: 'no-promise',
+    reason: unixEndpoint,
+    tests: {
+      'a mistake on the command line exits with 2 and prints one line': [
+        { replace: 'unix://', with: 'ftp://' },
       ],
     },
   },

@@ -54,6 +54,7 @@ const unknownCa: ConnectionProblem = {
 /** By the codes of Node.js and OpenSSL. */
 const problems: ReadonlyMap<string, ConnectionProblem> = new Map([
   ['ECONNREFUSED', { reason: 'connection refused', code: 'unavailable' }],
+  ['ENOENT', { reason: 'there is no such socket file', code: 'unavailable' }],
   ['EPIPE', lost],
   ['ENOTFOUND', unknownHost],
   ['EAI_AGAIN', unknownHost],

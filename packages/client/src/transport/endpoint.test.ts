@@ -25,10 +25,24 @@ test('the error for a wrong endpoint quotes it', () => {
   ]) {
     assert.throws(() => parseEndpoint(text), { code: 'invalid-argument', message: /not an endpoint/ }, text);
   }
-  assert.throws(() => parseEndpoint('unix://x:1'), {
+  assert.throws(() => parseEndpoint('ftp://x:1'), {
     code: 'invalid-argument',
     message: /neither an http nor an https endpoint/,
   });
+});
+
+test('parses the URL of a Unix socket, and does not take a host with the name unix for one', () => {
+  for (const [text, address, path, isSecure] of [
+    ['unix:///run/a b.sock', 'unix:///run/a b.sock', '/run/a b.sock', false],
+    ['unix:/run/a.sock', 'unix:///run/a.sock', '/run/a.sock', false],
+    [' unix://data/a:1 ', 'unix://data/a:1', 'data/a:1', false],
+    ['unixs://a.sock', 'unixs://a.sock', 'a.sock', true],
+    ['unix:2379', 'unix:2379', undefined, true],
+  ]) {
+    const endpoint = parseEndpoint(text, true);
+    assert.deepEqual([endpoint.address, endpoint.path, endpoint.isSecure], [address, path, isSecure]);
+  }
+  assert.throws(() => parseEndpoint('unix://'), { code: 'invalid-argument' });
 });
 
 test('https, or no scheme if the client has certificates, means TLS', () => {

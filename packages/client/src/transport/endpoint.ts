@@ -2,13 +2,16 @@ import { QuorateError } from '../quorate-error.ts';
 
 /** The address of a member's client port, or of a balancer in front of members. */
 export type Endpoint = {
-  /** `host:port`, as in messages and results. An IPv6 address is in brackets. */
+  /** `host:port`, as in messages and results. An IPv6 address is in brackets. For a Unix socket it is the URL. */
   readonly address: string;
-  /** The host name or IP address, without brackets. */
+  /** The host name or IP address, without brackets. `localhost` for a Unix socket. */
   readonly host: string;
   /** The IP address to connect to, if `host` has several. Certificates are still checked against `host`. */
   readonly ip?: string;
+  /** 0 for a Unix socket. */
   readonly port: number;
+  /** The file of a Unix socket. A relative path starts at the working directory. */
+  readonly path?: string;
   /** Whether to connect by TLS. */
   readonly isSecure: boolean;
   /** @deprecated The address for gRPC's resolvers, `dns:///host:port`. Use `address`. */
@@ -16,18 +19,25 @@ export type Endpoint = {
 };
 
 const pattern = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(\[[0-9a-f:.]+\]|[^\s/:@[\]?#]+):(\d{1,5})\/?$/i;
+/** As in etcd, `unix:/run/a.sock` is `unix:///run/a.sock`. `unix:2379` is a host and a port. */
+const socketPattern = /^unix(s?):(?:\/\/|(?=\/[^/]))(.+)$/;
 
 /**
- * Parses `host:port`, `http://host:port` or `https://host:port`. `isSecure` says what to do without a scheme. Throws
- * `invalid-argument`.
+ * Parses `host:port`, `http://host:port`, `https://host:port`, `unix://FILE`, or `unixs://FILE` for a Unix socket with TLS.
+ * `isSecure` says what to do without a scheme. Throws `invalid-argument`.
  */
 export function parseEndpoint(text: string, isSecure = false): Endpoint {
+  const [, secure, path] = socketPattern.exec(text.trim()) ?? [];
+  if (path !== undefined) {
+    const address = `unix${secure}://${path}`;
+    return { address, host: 'localhost', port: 0, path, isSecure: secure === 's', target: `unix:${path}` };
+  }
   const match = pattern.exec(text.trim());
   const [, scheme = isSecure ? 'https' : 'http', host, portText] = match ?? [];
   const port = Number(portText);
   if (host === undefined || !(port >= 1 && port <= 65_535)) {
     throw new QuorateError('invalid-argument', `not an endpoint: ${JSON.stringify(text)}`, {
-      hint: 'Write host:port, http://host:port or https://host:port, for example 127.0.0.1:2379.',
+      hint: 'Write host:port, http://host:port, https://host:port or unix://FILE, for example 127.0.0.1:2379.',
     });
   }
   const protocol = scheme.toLowerCase();
@@ -42,6 +52,11 @@ export function parseEndpoint(text: string, isSecure = false): Endpoint {
     isSecure: protocol === 'https',
     target: `dns:///${address}`,
   };
+}
+
+/** The text that `parseEndpoint` turns into this endpoint. */
+export function formatEndpoint({ address, isSecure, path }: Endpoint): string {
+  return isSecure && path === undefined ? `https://${address}` : address;
 }
 
 /**

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
-import type { SecureContext } from 'node:tls';
+import type { ConnectionOptions, SecureContext } from 'node:tls';
 import {
   certificateBlocks,
   namesHost,
@@ -11,6 +11,7 @@ import {
 } from '@quorate/protocol/internal';
 import { isBytes, messageOf, tagOf } from '@quorate/protocol/internal/realms';
 import type { Endpoint } from './endpoint.ts';
+import { withAddress } from './socket-address.ts';
 import { isGiven } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 
@@ -69,12 +70,10 @@ export class TlsConnector {
     return isGiven(this.#options.cert);
   }
 
-  connect({ host, ip = host, port }: Endpoint): Socket {
-    const { serverName = host, skipVerification = false } = this.#options;
+  connect(endpoint: Endpoint): Socket {
+    const { serverName = endpoint.host, skipVerification = false } = this.#options;
     const { connect, checkServerIdentity } = tls();
-    return connect({
-      host: ip,
-      port,
+    const options: ConnectionOptions = {
       secureContext: this.#newestContext(),
       ALPNProtocols: ['h2'],
       // An address is no server name, but members can have certificates for addresses.
@@ -85,7 +84,8 @@ export class TlsConnector {
           ? undefined
           : checkServerIdentity(serverName, certificate),
       rejectUnauthorized: !skipVerification,
-    });
+    };
+    return withAddress(endpoint, (address) => connect({ ...address, ...options }));
   }
 
   #newestContext(): SecureContext {

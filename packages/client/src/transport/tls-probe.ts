@@ -3,6 +3,7 @@ import { clearTimeout, setTimeout } from 'node:timers';
 import { codeOf } from '@quorate/protocol/internal/realms';
 import { type ConnectionProblem, speaksNoTls, speaksTls } from './connection-problem.ts';
 import type { Endpoint } from './endpoint.ts';
+import { withAddress } from './socket-address.ts';
 
 const probeMaxMs = 2_000;
 
@@ -20,21 +21,23 @@ export class TlsProbe {
   readonly mismatch: Promise<ConnectionProblem | null>;
   readonly #socket: Socket;
 
-  constructor({ host, ip = host, port, isSecure }: Endpoint) {
+  constructor(endpoint: Endpoint) {
+    const { host, isSecure } = endpoint;
     const { promise, resolve } = Promise.withResolvers<ConnectionProblem | null>();
     if (isSecure) {
-      this.#socket = connect({ host: ip, port });
+      this.#socket = withAddress(endpoint, (address) => connect(address));
       this.#socket.write(greeting);
       this.#socket.once('data', (bytes: Buffer) =>
         resolve(bytes[3] === settingsFrameType ? speaksNoTls : null),
       );
     } else {
-      this.#socket = process.getBuiltinModule('node:tls').connect({
-        host: ip,
-        port,
-        rejectUnauthorized: false,
-        ...(isIP(host) === 0 && { servername: host.replace(/\.$/, '') }),
-      });
+      this.#socket = withAddress(endpoint, (address) =>
+        process.getBuiltinModule('node:tls').connect({
+          ...address,
+          rejectUnauthorized: false,
+          ...(isIP(host) === 0 && { servername: host.replace(/\.$/, '') }),
+        }),
+      );
       this.#socket.once('secureConnect', () => resolve(speaksTls));
     }
     // A server that refuses the handshake with an alert speaks TLS, too.

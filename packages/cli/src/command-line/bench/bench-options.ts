@@ -1,6 +1,7 @@
 import { type BenchPlan, findEtcd, type Pace, quorateSystem, type Site, type System } from '@quorate/bench';
 import { distributions, type Mix, workloads } from '@quorate/bench/workloads';
 import { parseEndpoints, QuorateError } from '@quorate/client';
+import { formatEndpoint } from '@quorate/client/internal';
 import { options as serverOptions } from '@quorate/server/configuration';
 import { parseDuration as readDuration } from '@quorate/server/duration';
 import { usageError } from '../cli-error.ts';
@@ -95,7 +96,7 @@ function refuseLocalOptions({ fault, compare, roundTrip }: BenchOptions): void {
 
 function endpointsIn(text: string): readonly string[] {
   try {
-    return parseEndpoints(text).map(({ address, isSecure }) => (isSecure ? `https://${address}` : address));
+    return parseEndpoints(text).map(formatEndpoint);
   } catch (error) {
     if (error instanceof QuorateError) throw usageError(error.message, error.hint);
     throw error;

@@ -296,7 +296,7 @@ test('a mistake on the command line exits with 2 and prints one line', async (co
     [['pt', 'a'], /unknown command 'pt'. Did you mean put\?/],
     [['get', 'a', '--endponts=x'], /unknown option '--endponts=x'. Did you mean --endpoints\?/],
     [['get', 'a', '--endpoints', 'nonsense'], /not an endpoint: "nonsense"/],
-    [['get', 'a', '--endpoints', 'unix://h:1'], /neither an http nor an https endpoint/],
+    [['get', 'a', '--endpoints', 'ftp://h:1'], /neither an http nor an https endpoint/],
     [['get', 'a', '--timeout', 'soon'], /"soon" is not a duration/],
     [['get', 'a', '--limit', '-1'], /--limit must be a whole number/],
     [['get', 'a', '--sort', 'size'], /cannot sort by "size"/],

@@ -107,7 +107,7 @@ export function takeConnectionFromProgram(program: Command): void {
 const userHelp =
   'log in as this user (default: $QUORATE_USER). The password is asked for, or comes from a file or $QUORATE_PASSWORD. NAME:PASSWORD works, too, but others on this machine may see it, and the shell keeps it';
 
-const endpointsHelp = `members to talk to: host:port or URLs, separated by commas (default: $QUORATE_ENDPOINTS, the members of a running "quorate up", or ${defaultEndpoints})`;
+const endpointsHelp = `members to talk to: host:port, URLs or unix://FILE, separated by commas (default: $QUORATE_ENDPOINTS, the members of a running "quorate up", or ${defaultEndpoints})`;
 
 /** The endpoints from the option, the environment variable, a local cluster or the default. */
 export function endpointsOf(options: ConnectionOptions, context: Context): string {

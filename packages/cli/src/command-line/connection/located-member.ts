@@ -25,7 +25,7 @@ export async function locateMembers(
   const members = await client.members({ ...call, serializable: true });
   const needsTls = client.endpoints.every((endpoint) => endpoint.startsWith('https:'));
   const urlOf = ({ clientUrls }: ClusterMember): string | undefined =>
-    clientUrls.find((url) => !needsTls || url.startsWith('https:'));
+    clientUrls.find((url) => (needsTls ? url.startsWith('https:') : !isSocket(url)));
   const isComplete = members.every((member) => urlOf(member) !== undefined);
   const found = isComplete ? new Map<bigint, string>() : await identifyEndpoints(client, call);
   return members
@@ -42,9 +42,15 @@ export async function locateMembers(
 }
 
 function reasonForSilence({ clientUrls }: ClusterMember): string {
-  return clientUrls.length === 0
-    ? 'the cluster does not know its client URLs: it has never started, or has not reached the other members yet'
-    : `it advertises only ${clientUrls.join(', ')}, and is not asked without TLS`;
+  if (clientUrls.length === 0)
+    return 'the cluster does not know its client URLs: it has never started, or has not reached the other members yet';
+  const why = clientUrls.every(isSocket) ? 'which may be on another machine' : 'and is not asked without TLS';
+  return `it advertises only ${clientUrls.join(', ')}, ${why}`;
+}
+
+/** The same path names another socket on each machine, so an advertised one is not used. */
+function isSocket(url: string): boolean {
+  return url.startsWith('unix');
 }
 
 /** Maps the ids of the members that answer to the client's endpoints. */

@@ -71,14 +71,14 @@ async function readPage(
   path: string,
   tls: TlsOptions,
 ): Promise<HttpPage> {
-  const { host, port, isSecure } = parseEndpoint(endpoint);
+  const { host, port, isSecure, path: socketPath } = parseEndpoint(endpoint);
   const signal = AbortSignal.any([source.settings.signal, AbortSignal.timeout(source.settings.timeoutMs)]);
   try {
     const [ca, cert, key] = await Promise.all(
       [tls.ca, tls.cert, tls.key].map(async (file) => (file === undefined ? undefined : readFile(file))),
     );
     const secure = { ca, cert, key, servername: tls.serverName, rejectUnauthorized: !tls.skipVerification };
-    const request = { host, port, path, signal, agent: false };
+    const request = { host, port, socketPath, path, signal, agent: false };
     const answer = await new Promise<IncomingMessage>((resolve, reject) => {
       const sent = isSecure ? getByTls({ ...request, ...secure }, resolve) : getPlainly(request, resolve);
       sent.on('error', reject);
