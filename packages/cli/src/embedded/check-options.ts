@@ -14,6 +14,7 @@ const membersExample = "{ a: '127.0.0.1:7001', b: '127.0.0.1:7002', c: '127.0.0.
 /** The types of the options. The server checks their ranges, and takes numbers as text, too. */
 const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   dataDir: must('the path of a directory', isText),
+  shared: must('true or false', (value) => typeof value === 'boolean'),
   name: must('a string', isScalar),
   members: membersProblem,
   clusterSecret: must('the path or the content of a file', (value) => isText(value) || isBytes(value)),
@@ -63,6 +64,7 @@ const ownAddress =
 const names = new OptionNames<OpenMemberOptions>(
   Object.fromEntries(optionKeys.map((key) => [key, true])) as NameList<OpenMemberOptions>,
   {
+    added: ['shared'],
     spellings: {
       dataDir: ['dir', 'directory', 'dataDirectory', 'dataPath', 'path', 'location', 'storage', 'db'],
       name: ['id', 'nodeId', 'nodeName', 'memberId', 'memberName'],

@@ -1,15 +1,15 @@
 import type { QuorateClient } from '@quorate/client';
 
-/** A member of a cluster that runs inside this process. */
+/** A member of a cluster that runs inside this process, or with `shared` in one of the processes that have opened its directory. */
 export type EmbeddedMember = AsyncDisposable & {
   /**
-   * A client that reaches the cluster through this member, without a socket. Closed with the member. If a call fails because
+   * A client that reaches the cluster through this member, without a port. Closed with the member. If a call fails because
    * the member has stopped or cannot reach the others, its error says so.
    */
   readonly client: QuorateClient;
-  /** The URLs at which the member listens for other clients. */
+  /** The URLs at which the member listens for other clients. With `shared` they are the host's, and there are none between two hosts. */
   readonly clientUrls: readonly string[];
-  /** Whether this member leads its cluster, as far as it knows. */
+  /** Whether this member leads its cluster, as far as it knows. With `shared` it is the same in all processes: use `client.lead` to choose one. */
   readonly isLeader: boolean;
   /**
    * Resolves when the member can serve for the first time: it has reached a majority and has caught up, and one that joins
@@ -22,6 +22,8 @@ export type EmbeddedMember = AsyncDisposable & {
   /**
    * Resolves if the member had to stop, for example because its disk failed. Calls that it cannot serve then fail at once, with
    * `unavailable` and the cause. Call `close` then. Never rejects.
+   *
+   * With `shared` it resolves in all processes, also if the start fails at a takeover. The end of the host is no failure.
    */
   readonly failed: Promise<Error>;
   /**
@@ -33,6 +35,8 @@ export type EmbeddedMember = AsyncDisposable & {
   /**
    * Transfers leadership, closes `client` and closes the files. Loops over `client.watch` and `client.observe` end without
    * an error. Calls in flight reject with `client-closed`. Idempotent.
+   *
+   * With `shared` it ends only this process's use of the member. If this is the host, another process takes over.
    */
   close(): Promise<void>;
 };

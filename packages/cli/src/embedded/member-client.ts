@@ -1,5 +1,7 @@
 import {
   type Candidacy,
+  type Connection,
+  type Credentials,
   type Leader,
   QuorateClient,
   QuorateError,
@@ -10,11 +12,18 @@ import {
 } from '@quorate/client';
 import { ownershipCountsDowntime } from '@quorate/client/internal';
 import { messageLimits } from '../message-limits.ts';
-import { LocalConnection, type LocalMember } from './local-client.ts';
 import { MajorityCutoff } from './majority-cutoff.ts';
 import type { OpenMemberOptions } from './member-options.ts';
+import type { Trouble } from './member-trouble.ts';
 
 const localAddress = 'this-process:1';
+
+/** The member of a client: it runs in this process, or in the host of a shared directory. */
+type ReachedMember = {
+  readonly name: string;
+  trouble(): Trouble | null;
+  connect(credentials: Credentials): Connection;
+};
 
 export type MemberClientOptions = Pick<OpenMemberOptions, 'user' | 'clientTls' | 'members'> & {
   /** The URLs that the member announces to clients, and to its peers. */
@@ -23,14 +32,17 @@ export type MemberClientOptions = Pick<OpenMemberOptions, 'user' | 'clientTls' |
 };
 
 /**
- * The client of a member in the same process. It calls the member's API directly, without a socket, and has to log in like
- * others. Only one-round-trip writes also go to the other members. Its errors say why the member cannot serve, and its loops end without an error when it is closed.
+ * The client of an embedded member. It calls the member's API directly, or through the socket of a shared directory, and has to
+ * log in like others. Only one-round-trip writes also go to the other members. Its errors say why the member cannot serve, and its loops end without an error when it is closed.
  */
 export class MemberClient extends QuorateClient {
-  readonly #member: LocalMember;
+  readonly #member: ReachedMember;
   #isClosed = false;
 
-  constructor(member: LocalMember, { user, clientTls, members, clientUrls, peerUrls }: MemberClientOptions) {
+  constructor(
+    member: ReachedMember,
+    { user, clientTls, members, clientUrls, peerUrls }: MemberClientOptions,
+  ) {
     // A client whose endpoint has TLS ignores members without it, so it never sends in the clear what the member protects.
     const isSecure =
       clientTls !== undefined || [...clientUrls, ...peerUrls].some((url) => url.startsWith('https:'));
@@ -49,9 +61,7 @@ export class MemberClient extends QuorateClient {
     super({
       ...options,
       connect: (endpoint, credentials) =>
-        isLocal(endpoint.address)
-          ? new LocalConnection(member, credentials)
-          : overNetwork(endpoint, credentials),
+        isLocal(endpoint.address) ? member.connect(credentials) : overNetwork(endpoint, credentials),
     });
     this.#member = member;
   }
@@ -86,7 +96,7 @@ export class MemberClient extends QuorateClient {
 /** Lets the loops, candidacies and registrations of a namespace end like those of the member's client. */
 function withQuietEnds(
   client: QuorateClient,
-  member: LocalMember,
+  member: ReachedMember,
   isParentClosed: () => boolean,
 ): QuorateClient {
   const plain = QuorateClient.prototype;
@@ -111,7 +121,7 @@ function withQuietEnds(
 
 async function lead(
   client: QuorateClient,
-  member: LocalMember,
+  member: ReachedMember,
   [name, work, ...rest]: Parameters<QuorateClient['lead']>,
 ): Promise<Candidacy> {
   const cutoff = new MajorityCutoff(member, rest[0]?.onError);
@@ -122,7 +132,7 @@ async function lead(
 
 async function register(
   client: QuorateClient,
-  member: LocalMember,
+  member: ReachedMember,
   parameters: Parameters<QuorateClient['register']>,
 ): Promise<Registration> {
   const cutoff = new MajorityCutoff(member, parameters[2]?.onError);

@@ -11,6 +11,12 @@ export type TextLogger = Readonly<Record<'info' | 'warn' | 'error', (message: st
 export type OpenMemberOptions = {
   /** The directory for all of the member's data. Created if it does not exist. */
   readonly dataDir: string;
+  /**
+   * Lets all processes of this machine open the same `dataDir`. One of them, the host, runs the member, and the others reach it
+   * through a socket in that directory. When the host ends, another process takes over, and calls wait for that. The host's
+   * options count, but `name` and `members` must be the same in all. Default false: a second process is refused.
+   */
+  readonly shared?: boolean;
   /** The member's name, which cannot change later. Default: the only name in `members`, else `default`. */
   readonly name?: string;
   /**

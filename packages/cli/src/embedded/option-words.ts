@@ -156,7 +156,7 @@ export class OptionWords {
 /** The storage knows no terms. Its own advice, to choose another directory, would split a program's store. */
 function directoryInUse(path: string, holder: string): Advice {
   return holder === `process ${process.pid}`
-    ? advice`the data directory ${path} is in use by this process, or by one with its id in another container: open the member once and share it, or close it before you open it again`
+    ? advice`the data directory ${path} is in use by this process, or by one with its id in another container: open the member once and share it, close it before you open it again, or give shared: true to every openMember`
     : advice`the data directory ${path} is in use by ${holder}: stop that one first. ${sharing}`;
 }
 
@@ -167,4 +167,4 @@ function camelCase(name: string): string {
 const settingsHelp = 'it takes the options of "quorate serve --help", without the dashes';
 
 const sharing =
-  'If several processes are to share one store, as under PM2 or node:cluster, open the member in one of them with listenClientUrls, and use new QuorateClient({ endpoints }) in the others. Another dataDir alone would make a separate store';
+  'If several processes are to share one store, as under PM2 or node:cluster, give shared: true to openMember in all of them. Or open the member in one of them with listenClientUrls, and use new QuorateClient({ endpoints }) in the others. Another dataDir alone would make a separate store';

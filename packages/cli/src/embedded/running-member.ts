@@ -2,25 +2,29 @@ import { type QuorateClient, QuorateError } from '@quorate/client';
 import { adviceOf, canonicalUrl } from '@quorate/protocol/internal';
 import { type RunningServer, ServerError } from '@quorate/server';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
+import type { DirectoryHost } from '@quorate/server/internal/directory-host';
 import { readVersion } from '../version.ts';
-import { checkOptions } from './check-options.ts';
 import type { EmbeddedMember } from './embedded-member.ts';
-import { saveMemberBackup } from './member-backup.ts';
-import { MemberClient } from './member-client.ts';
-import { configure } from './member-configuration.ts';
+import { LocalConnection } from './local-client.ts';
+import { type MemberSource, toHandle } from './member-handle.ts';
 import { memberLogger } from './member-logger.ts';
 import type { OpenMemberOptions } from './member-options.ts';
 import { withClientTls } from './member-secret.ts';
 import { MemberStart } from './member-start.ts';
-import { findTrouble, stopped } from './member-trouble.ts';
+import { findTrouble, stopped, type Trouble } from './member-trouble.ts';
 import { OptionWords } from './option-words.ts';
 
-/** Does the work of `openMember`. */
-export async function startMember(given: OpenMemberOptions, surplus: unknown): Promise<EmbeddedMember> {
-  const options = checkOptions('openMember', given, surplus);
-  const configuration = configure(options);
+/** A member that runs in this process. */
+export type RunningMember = { readonly member: EmbeddedMember; trouble(): Trouble | null };
+
+/** Starts the member in this process. Resolves and rejects like `openMember`. */
+export async function runMember(
+  options: OpenMemberOptions,
+  configuration: ServerConfiguration,
+  host?: DirectoryHost,
+): Promise<RunningMember> {
   try {
-    return await startConfigured(options, configuration);
+    return await startConfigured(options, configuration, host);
   } catch (error) {
     if (!(error instanceof ServerError && error.code === 'runs-alone')) throw error;
     const canGrow = configuration.initialClusterState === 'auto' && configuration.clusterSecret !== undefined;
@@ -33,86 +37,55 @@ export async function startMember(given: OpenMemberOptions, surplus: unknown): P
   // The member takes its address before it listens, because another that joined earlier would call it at the old one.
   const initialCluster = configuration.initialCluster.filter(({ name }) => name === configuration.name);
   const alone = { ...configuration, initialCluster, listenPeerUrls: [], listenClientUrls: [] };
-  await (await startConfigured(options, alone)).close();
-  return startConfigured(options, configuration);
+  await (await startConfigured(options, alone, host)).member.close();
+  return startConfigured(options, configuration, host);
 }
 
 async function startConfigured(
   options: OpenMemberOptions,
   configuration: ServerConfiguration,
-): Promise<EmbeddedMember> {
+  directoryHost: DirectoryHost | undefined,
+): Promise<RunningMember> {
   const { settings = {}, signal } = options;
   const words = new OptionWords(settings, configuration.initialAdvertisePeerUrls[0]);
   const start = new MemberStart(configuration, {
     logger: memberLogger(options, configuration, words),
     version: readVersion(),
     isEmbedded: true,
+    directoryHost,
   });
   await start.underWay(signal).catch((error: unknown) => {
     throw words.error(error);
   });
   let member: EmbeddedMember | null = null;
   try {
-    member = embed(start, configuration, await withClientTls(options, configuration), words);
+    const source = sourceOf(start, configuration, words);
+    member = toHandle(source, await withClientTls(options, configuration), configuration);
     if (options.members !== undefined && start.server !== null) {
       await settleAddress(start.server, member.client, configuration);
     }
-    return member;
+    return { member, trouble: () => source.trouble() };
   } catch (error) {
     await (member ?? start).close();
     throw error;
   }
 }
 
-function embed(
-  start: MemberStart,
-  configuration: ServerConfiguration,
-  options: OpenMemberOptions,
-  words: OptionWords,
-): EmbeddedMember {
-  const { name } = configuration;
-  const ready = Promise.withResolvers<void>();
-  // A program need not look at `ready`. It learns of a failure from `failed` and from its calls.
-  ready.promise.catch(() => undefined);
-  void start.ready.then(ready.resolve);
+function sourceOf(start: MemberStart, configuration: ServerConfiguration, words: OptionWords): MemberSource {
   let failure: Error | null = null;
-  const failed = start.failed.then((error) => {
-    failure = words.error(error);
-    ready.reject(failure);
-    return failure;
-  });
-  const trouble = () => {
+  const trouble = (): Trouble | null => {
     if (failure !== null) return stopped(failure);
     return start.waiting ?? (start.server && findTrouble(start.server, configuration, words));
   };
-  const client = new MemberClient(
-    { api: start, name, trouble },
-    {
-      ...options,
-      clientUrls: configuration.advertiseClientUrls ?? start.clientUrls,
-      peerUrls: configuration.initialAdvertisePeerUrls,
-    },
-  );
-  const close = async (): Promise<void> => {
-    const reason = trouble()?.cause;
-    const message = `member ${name} was closed before it was ready${reason === undefined ? '' : `: it ${reason}`}`;
-    ready.reject(new ServerError('start-cancelled', message));
-    await client.close();
-    await start.close();
-  };
+  const local = { api: start, name: configuration.name, trouble };
   return {
-    client,
-    ready: ready.promise,
-    failed,
-    get clientUrls() {
-      return start.clientUrls;
-    },
-    get isLeader() {
-      return start.server?.status().role === 'leader';
-    },
-    saveBackup: async (file) => saveMemberBackup(client, file),
-    close,
-    [Symbol.asyncDispose]: close,
+    ready: start.ready,
+    failed: start.failed.then((error) => (failure = words.error(error))),
+    trouble,
+    connect: (credentials) => new LocalConnection(local, credentials),
+    clientUrls: () => start.clientUrls,
+    isLeader: () => start.server?.status().role === 'leader',
+    close: async () => start.close(),
   };
 }
 

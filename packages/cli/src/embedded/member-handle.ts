@@ -1,0 +1,66 @@
+import type { Connection, Credentials } from '@quorate/client';
+import { ServerError } from '@quorate/server';
+import type { ServerConfiguration } from '@quorate/server/configuration';
+import type { EmbeddedMember } from './embedded-member.ts';
+import { saveMemberBackup } from './member-backup.ts';
+import { MemberClient } from './member-client.ts';
+import type { OpenMemberOptions } from './member-options.ts';
+import type { Trouble } from './member-trouble.ts';
+
+/** A member in this process, or the one of a shared directory. */
+export interface MemberSource {
+  /** Stays pending if the member stops first. */
+  readonly ready: Promise<void>;
+  readonly failed: Promise<Error>;
+  trouble(): Trouble | null;
+  connect(credentials: Credentials): Connection;
+  clientUrls(): readonly string[];
+  isLeader(): boolean;
+  close(): Promise<void>;
+}
+
+/** Makes the object to which `openMember` resolves, with its client. */
+export function toHandle(
+  source: MemberSource,
+  options: OpenMemberOptions,
+  configuration: ServerConfiguration,
+): EmbeddedMember {
+  const { name } = configuration;
+  const ready = Promise.withResolvers<void>();
+  // A program need not look at `ready`. It learns of a failure from `failed` and from its calls.
+  ready.promise.catch(() => undefined);
+  void source.ready.then(ready.resolve);
+  const failed = source.failed.then((failure) => {
+    ready.reject(failure);
+    return failure;
+  });
+  const client = new MemberClient(
+    { name, trouble: () => source.trouble(), connect: (credentials) => source.connect(credentials) },
+    {
+      ...options,
+      clientUrls: configuration.advertiseClientUrls ?? source.clientUrls(),
+      peerUrls: configuration.initialAdvertisePeerUrls,
+    },
+  );
+  const close = async (): Promise<void> => {
+    const reason = source.trouble()?.cause;
+    const message = `member ${name} was closed before it was ready${reason === undefined ? '' : `: it ${reason}`}`;
+    ready.reject(new ServerError('start-cancelled', message));
+    await client.close();
+    await source.close();
+  };
+  return {
+    client,
+    ready: ready.promise,
+    failed,
+    get clientUrls() {
+      return source.clientUrls();
+    },
+    get isLeader() {
+      return source.isLeader();
+    },
+    saveBackup: async (file) => saveMemberBackup(client, file),
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}
