@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { toMemberId } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
-import { DataDirectory, setAsideMember } from './data-directory.ts';
+import { DataDirectory, replaceOwner } from './data-directory.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 import { SnapshotDirectory } from './snapshot-directory.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
@@ -64,7 +64,9 @@ test('files and copies that an operator has made are never removed', async (cont
       for (const name of [file, `${file}.gz`]) await writeFile(join(path, part + suffix, name), '');
     }
   }
-  await setAsideMember(new NodeFileSystem(), path);
+  const successor = { clusterId: 1n, memberId: toMemberId(2n), name: 'successor' };
+  const fileSystem = new NodeFileSystem();
+  await replaceOwner({ fileSystem, path, random: seededRandom(1), successor, oldData: 'quarantine' });
   for (const [part, file] of Object.entries(own)) {
     const filesOf = async (copy: string) => (await readdir(join(path, `${part}.damaged-${copy}`))).sort();
     assert.deepEqual(await filesOf('2'), [`${file}.gz`]);

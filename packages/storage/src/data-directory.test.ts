@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
-import { DataDirectory, setAsideMember } from './data-directory.ts';
+import { DataDirectory, finishReplacement, replaceOwner } from './data-directory.ts';
 import type { Identity } from './identity-file.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 import { StorageError } from './storage-error.ts';
@@ -422,20 +422,81 @@ test('of two processes that start on one new directory one succeeds, and the oth
   await successor.close();
 });
 
-test('the log of a member that is quarantined survives a power loss at any step, and the directory gets a new owner', async () => {
-  for (let step = 1, isDone = false; !isDone; step += 1) {
-    const disk = await usedDisk(3, step);
+describe('a replacement that is interrupted at any step never leaves a directory that looks new', () => {
+  const successor: Identity = { ...identity, memberId: toMemberId(9n), joinedAt: toLogIndex(7) };
+  const placeOn = (disk: MemoryDisk) => ({
+    fileSystem: new MemoryFileSystem(disk),
+    path: dataPath,
+    random,
+    segmentMaxBytes: 4096,
+  });
+  const lastIndexIn = async (disk: MemoryDisk, part: string): Promise<number> => {
+    const log = await WriteAheadLog.open({ ...placeOn(disk), directory: `${dataPath}/${part}` });
+    await log.close();
+    return log.lastIndex;
+  };
+
+  /** Runs `work` with a fault at its operation number `step`. Returns false if it has fewer operations. */
+  async function interrupt(disk: MemoryDisk, step: number, fault: DiskFault, work: () => Promise<unknown>) {
     const failing = disk.operations + step;
-    disk.fault = ({ number }) => (number === failing ? { kind: 'fail', code: 'EIO' } : null);
-    await Promise.allSettled([setAsideMember(new MemoryFileSystem(disk), dataPath)]);
-    isDone = disk.operations < failing;
-    disk.fault = () => null;
-    disk.killProcesses();
-    disk.losePower();
-    const fileSystem = new MemoryFileSystem(disk);
-    await setAsideMember(fileSystem, dataPath);
-    const kept = await WriteAheadLog.open({ fileSystem, directory: `${dataPath}/log.damaged`, random });
-    assert.equal(kept.lastIndex, 3, `step ${step}`);
-    assert.ok((await openOn(disk, { ...identity, memberId: toMemberId(9n) })).isNew);
+    disk.fault = ({ number }) => (number === failing ? fault : null);
+    await work().catch((error: unknown) => assert(error instanceof StorageError, String(error)));
+    disk.fault = null;
+    if (fault.kind === 'fail') disk.losePower();
+    return disk.operations >= failing;
+  }
+
+  /** What a start finds. A directory without an owner must turn out to be damaged. */
+  async function stateOf(disk: MemoryDisk): Promise<'old' | 'damaged' | 'successor'> {
+    let directory: DataDirectory;
+    try {
+      directory = await DataDirectory.open({
+        ...placeOn(disk),
+        identity: async (found) => found ?? identity,
+      });
+    } catch (error) {
+      assert(error instanceof StorageError && error.code === 'damaged', String(error));
+      return 'damaged';
+    }
+    await directory.close();
+    assert.equal(directory.isNew, false);
+    const isOld = directory.identity.memberId === identity.memberId;
+    assert.deepEqual(directory.identity, isOld ? identity : successor);
+    assert.equal(await lastIndexIn(disk, 'log'), isOld ? 3 : 0);
+    return isOld ? 'old' : 'successor';
+  }
+
+  const faults: readonly DiskFault[] = [
+    { kind: 'power-loss' },
+    { kind: 'process-death' },
+    { kind: 'fail', code: 'EIO' },
+  ];
+  for (const [oldData, hasIdentity, expected] of [
+    ['delete', true, ['old', 'successor']],
+    ['quarantine', true, ['damaged', 'old', 'successor']],
+    ['quarantine', false, ['damaged', 'successor']],
+  ] as const) {
+    test(`${oldData} the data of a member ${hasIdentity ? 'with' : 'without'} an identity file`, async () => {
+      const replace = async (disk: MemoryDisk) => replaceOwner({ ...placeOn(disk), successor, oldData });
+      const states = new Set<string>();
+      for (const fault of faults) {
+        for (let step = 1, isHit = true; isHit; step += 1) {
+          const disk = await usedDisk(3, step);
+          if (!hasIdentity) disk.delete(`${dataPath}/identity.json`);
+          isHit = await interrupt(disk, step, fault, async () => replace(disk));
+          // The next start crashes too.
+          const finish = async () => finishReplacement(placeOn(disk));
+          await interrupt(disk, 1 + disk.random.integer(40), { kind: 'power-loss' }, finish);
+          const state = await stateOf(disk);
+          states.add(state);
+          if (state !== 'successor') await replace(disk);
+          disk.losePower();
+          assert.equal(await stateOf(disk), 'successor', `step ${step}`);
+          if (oldData === 'quarantine')
+            assert.equal(await lastIndexIn(disk, 'log.damaged'), 3, `step ${step}`);
+        }
+      }
+      assert.deepEqual([...states].sort(), expected);
+    });
   }
 });

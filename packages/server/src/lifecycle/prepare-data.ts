@@ -1,4 +1,6 @@
 import { DataDirectory } from '@quorate/storage';
+import { finishReplacement } from '@quorate/storage/internal';
+import { logSizes } from '../configuration/log-sizes.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { MemberHost } from './configured-member.ts';
 import { importLmdb } from './engine.ts';
@@ -10,7 +12,8 @@ import { withReplacement } from './log-damage.ts';
 import { restartAlone } from './recovery/restart-alone.ts';
 
 /**
- * Does what must happen to the data directory before the member opens it. Every refusal comes before the first change.
+ * Does what must happen to the data directory before the member opens it. Every refusal comes before the first change,
+ * except that an interrupted replacement is completed first.
  * `loss` is why the last start could not use the data. Rejects with a ServerError or a StorageError.
  */
 export async function prepareData(
@@ -22,6 +25,8 @@ export async function prepareData(
   if (configuration.engine === 'lmdb') await importLmdb();
   if (loss !== null) return replaceMember(loss, { ...host, configuration: await initialMembers() });
   const options = { ...host, configuration };
+  const { segmentMaxBytes } = logSizes(configuration);
+  await finishReplacement({ ...host, path: configuration.dataDir, segmentMaxBytes });
   await discardFalseStart(options);
   const found = await DataDirectory.identityOf(host.fileSystem, configuration.dataDir);
   if (found === null) return;

@@ -82,6 +82,8 @@ export type SlipPlan = Slip & {
   /** Whether that bucket is a folder, and whether the members have `--wait-for-backup`. Default false. */
   readonly isFolder?: boolean;
   readonly waitsForBackup?: boolean;
+  /** The disk operation of a self-replacement, from 1, before which its host crashes. Only tests set it. */
+  readonly replacementCrashStep?: number;
   /** Whether a second cluster has `--start-empty` at once. Default: it gets that when a member has refused to start. */
   readonly startsEmpty?: boolean;
 };

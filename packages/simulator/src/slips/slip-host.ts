@@ -9,7 +9,7 @@ import {
   type StartSettings,
 } from '@quorate/replica/internal';
 import { DataDirectory, type FileSystem, type Identity, StorageError } from '@quorate/storage';
-import { setAsideMember } from '@quorate/storage/internal';
+import { finishReplacement, type LogPlace, replaceOwner } from '@quorate/storage/internal';
 import { Audience, type RunObserver } from '../cluster/run-observer.ts';
 import { SimulatedMember } from '../cluster/simulated-member.ts';
 import { type AskedHost, SimulatedStartPeers, startLimits } from '../cluster/simulated-start.ts';
@@ -67,6 +67,9 @@ export class SlipHost implements AskedHost {
   #volume: Volume | null = null;
   #keptVolume: Volume | null = null;
   #process: Process | null = null;
+  /** The disk operations of all replacements so far, and whether one is running. */
+  #replacementSteps = 0;
+  #isReplacing = false;
 
   constructor(
     world: SlipWorld,
@@ -141,6 +144,7 @@ export class SlipHost implements AskedHost {
   #seekAfter(delayMs: number, volume: Volume, loss: Loss | null): void {
     const process: Process = { kind: 'seeking', life: new Life(this.#world.kernel), answer: null };
     this.#process = process;
+    this.#isReplacing = false;
     process.life.after(delayMs * 1000, () => {
       const parts = this.#partsOf(process.life, volume);
       const found = this.#findOwner(process, parts, volume, loss).catch((error: unknown) => {
@@ -157,11 +161,25 @@ export class SlipHost implements AskedHost {
     });
   }
 
+  /** Crashes at the planned step of a replacement. The next process reaches no peer at first, so only its disk tells it who it is. */
+  #reachDisk(): void {
+    if (!this.#isReplacing) return;
+    const { slips, kernel, network, trace } = this.#world;
+    const volume = this.#volume;
+    this.#replacementSteps += 1;
+    if (this.#replacementSteps !== slips.replacementCrashStep || volume === null) return;
+    const { host, name } = volume.initialMember;
+    trace.story(name, `crashes at step ${this.#replacementSteps} of its replacement`);
+    for (const other of this.#hosts.keys()) if (other !== host) network.paths.block(host, other);
+    kernel.schedule(2 * startLimits.gatherMs * 1000, () => network.heal());
+    this.start(volume);
+  }
+
   #partsOf(life: Life, { initialMember: { host, name }, disk, setup }: Volume): ProcessParts {
     const { kernel, trace, plan } = this.#world;
     const parts = {
       life,
-      fileSystem: disk.mount({ kernel, life, trace, who: name, reached: () => undefined }),
+      fileSystem: disk.mount({ kernel, life, trace, who: name, reached: () => this.#reachDisk() }),
       clock: new SimulatedClock(kernel, life, {
         rate: plan.clockRates[host] ?? 1,
         leapMs: 0,
@@ -217,10 +235,11 @@ export class SlipHost implements AskedHost {
     volume: Volume,
     loss: Loss | null,
   ): Promise<Identity | null> {
-    const { kernel, network, trace } = this.#world;
+    const { kernel, network, trace, plan, random } = this.#world;
     const { life, fileSystem } = parts;
     const { host, name } = volume.initialMember;
-    const former = await ownerOf(fileSystem);
+    const place = { fileSystem, path: dataPath, random, segmentMaxBytes: plan.segmentMaxBytes };
+    const former = await ownerOf(place, volume);
     if (former !== null && loss === null) return former;
     process.answer = withoutMember(volume.setup.clusterId, former !== null);
     const sinceUs = kernel.nowUs;
@@ -241,8 +260,10 @@ export class SlipHost implements AskedHost {
     if (former === null) return owner;
     trace.story(owner.name, `gives up its data, which is unusable (${loss}), and joins as a new member`);
     this.#watcher.replaces(volume, owner);
-    if (loss === 'damaged') await setAsideMember(fileSystem, dataPath);
-    else await DataDirectory.discard(fileSystem, dataPath);
+    this.#isReplacing = true;
+    if (loss !== 'damaged') await removeEngineFiles(fileSystem);
+    await replaceOwner({ ...place, successor: owner, oldData: loss === 'damaged' ? 'quarantine' : 'delete' });
+    this.#isReplacing = false;
     return owner;
   }
 
@@ -271,12 +292,18 @@ export class SlipHost implements AskedHost {
   }
 }
 
-/** Null if the directory is empty. Completes a deletion that was interrupted, as the start of a server does. */
-async function ownerOf(fileSystem: FileSystem): Promise<Identity | null> {
-  const owner = await DataDirectory.identityOf(fileSystem, dataPath);
-  if (owner === null || !(await fileSystem.list(dataPath)).includes('discarded')) return owner;
-  await DataDirectory.discard(fileSystem, dataPath);
-  return null;
+/** Null if the directory is empty. Completes a replacement that was interrupted, as the start of a server does. */
+async function ownerOf(place: LogPlace, { disk }: Volume): Promise<Identity | null> {
+  const owner = await DataDirectory.identityOf(place.fileSystem, dataPath);
+  if (owner === null && [...disk.files()].length === 0) return null;
+  return (await finishReplacement(place)) ? DataDirectory.identityOf(place.fileSystem, dataPath) : owner;
+}
+
+/** The storage deletes only the files of the built-in engines, and a simulated engine has another. */
+async function removeEngineFiles(fileSystem: FileSystem): Promise<void> {
+  const directory = `${dataPath}/state`;
+  for (const name of await fileSystem.list(directory)) await fileSystem.remove(`${directory}/${name}`);
+  await fileSystem.syncDirectory(directory);
 }
 
 /** An error of the storage, or of the file system below it. */

@@ -170,8 +170,7 @@ export class SlipJudge implements VolumeWatcher, ClientWatcher {
         return volume.harm !== null;
       case 'data-lost':
         return [...this.#dossiers].some(
-          ([other, { memberIds, replacements }]) =>
-            memberIds.has(memberId) && (other !== volume || replacements > 0),
+          ([other, { memberIds }]) => other !== volume && memberIds.has(memberId),
         );
       case 'removed':
         return [...this.#dossiers].some(

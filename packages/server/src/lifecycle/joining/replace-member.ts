@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Random, ReplicaError } from '@quorate/replica';
 import { DataDirectory, type FileSystem, StorageError } from '@quorate/storage';
-import { discardMember, setAsideMember } from '@quorate/storage/internal';
+import { replaceOwner } from '@quorate/storage/internal';
 import { logSizes } from '../../configuration/log-sizes.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ServerError } from '../../server-error.ts';
@@ -49,14 +49,10 @@ export async function replaceMember({ kind, reason, failure }: Loss, options: Re
   });
   const joined = await bootstrapOrJoin({ ...options, unusable: { failure, owner } });
   assert(joined !== null, 'a member with data bootstraps no cluster');
-  if (kind === 'damaged') {
-    const moved = await setAsideMember(fileSystem, path);
-    logger.warn({}, `the damaged data is kept in ${moved.join(', ')}: check the disk`);
-  } else {
-    await discardMember(fileSystem, path);
-    logger.info({}, `${reason}: its old data in ${path} was deleted`);
-  }
   const { segmentMaxBytes } = logSizes(configuration);
-  const identity = { ...joined, name };
-  await (await DataDirectory.open({ fileSystem, path, identity, random, segmentMaxBytes })).close();
+  const successor = { ...joined, name };
+  const oldData = kind === 'damaged' ? 'quarantine' : 'delete';
+  const moved = await replaceOwner({ fileSystem, path, random, segmentMaxBytes, successor, oldData });
+  if (kind === 'damaged') logger.warn({}, `the damaged data is kept in ${moved.join(', ')}: check the disk`);
+  else logger.info({}, `${reason}: its old data in ${path} was deleted`);
 }

@@ -1,0 +1,58 @@
+import { dirname } from 'node:path';
+import type { FileSystem } from './file-system.ts';
+import { removeIfPresent } from './segment.ts';
+import { diskErrorCode, toStorageError } from './storage-error.ts';
+
+/** Creates a directory and its missing parents. Their names are not durable yet. */
+export async function createDirectories(fileSystem: FileSystem, path: string): Promise<void> {
+  const parent = dirname(path);
+  try {
+    await fileSystem.makeDirectory(path);
+  } catch (error) {
+    if (diskErrorCode(error) !== 'ENOENT' || parent === path) throw toStorageError(error, 'creating', path);
+    await createDirectories(fileSystem, parent);
+    // Try only once more: in some places the parent exists, and creating a directory still fails with ENOENT.
+    await fileSystem.makeDirectory(path).catch((again: unknown) => {
+      throw toStorageError(again, 'creating', path);
+    });
+  }
+}
+
+/**
+ * Makes the names in a directory and in all its parents durable, because an interrupted start may have created any of
+ * them. It stops at the first directory that this user cannot access, because this user has created nothing there.
+ */
+export async function syncWithParents(fileSystem: FileSystem, path: string): Promise<void> {
+  try {
+    await fileSystem.syncDirectory(path);
+  } catch (error) {
+    if (foreignDirectoryCodes.has(diskErrorCode(error) ?? '')) return;
+    throw toStorageError(error, 'creating', path);
+  }
+  const parent = dirname(path);
+  if (parent !== path) await syncWithParents(fileSystem, parent);
+}
+
+/** The error codes for directories that belong to other users or programs, are read-only, or are not real. */
+const foreignDirectoryCodes: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EBUSY', 'EROFS', 'EINVAL']);
+
+export async function listIfPresent(fileSystem: FileSystem, directory: string): Promise<readonly string[]> {
+  try {
+    return await fileSystem.list(directory);
+  } catch (error) {
+    if (diskErrorCode(error) === 'ENOENT') return [];
+    throw toStorageError(error, 'listing', directory);
+  }
+}
+
+/** Creates an empty file, in place of any earlier one. It is durable when the promise resolves. */
+export async function writeMark(fileSystem: FileSystem, path: string): Promise<void> {
+  try {
+    await removeIfPresent(fileSystem, path);
+    const file = await fileSystem.open(path, 'create');
+    await file.close();
+    await fileSystem.syncDirectory(dirname(path));
+  } catch (error) {
+    throw toStorageError(error, 'writing', path);
+  }
+}
