@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -65,4 +65,60 @@ test('with a secret, the same options bootstrap a cluster, replace a member, and
     if (id !== undefined) await client.removeMember(id);
   });
   assert.match((await fourth.failed).message, /was removed/);
+});
+
+test('a member that crashed after it asked to be replaced joins again, although its old data opens', async (context) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-return-'));
+  const opened: EmbeddedMember[] = [];
+  context.after(async () => {
+    await Promise.all(opened.map(async (member) => member.close()));
+    await rm(directory, { recursive: true, force: true });
+  });
+  const clusterSecret = join(directory, 'cluster.secret');
+  await createSecretFile(clusterSecret);
+  const [a = '', b = '', c = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const open = async (name: string) => {
+    const options = { dataDir: join(directory, name), name, members: { a, b, c }, clusterSecret };
+    const member = await openMember(options);
+    opened.push(member);
+    return member;
+  };
+  const [first, second, third] = [await open('a'), await open('b'), await open('c')];
+  await Promise.all([first.ready, second.ready, third.ready]);
+  const { client } = first;
+  await client.put('kept', 'yes', patient);
+  const idOfThird = async () => (await client.members(patient)).find(({ name }) => name === 'c')?.id;
+  const remove = async (id: bigint | undefined) =>
+    eventually('the member is removed', async () => {
+      if (id !== undefined && (await idOfThird()) === id) await client.removeMember(id);
+    });
+  const oldId = await idOfThird();
+  const dataDir = join(directory, 'c');
+  const hasMark = async () => (await readdir(dataDir)).includes('replacement-requested');
+
+  // The member asks while there is no majority to admit it. Its damage is gone at the next start, as after a wrong read.
+  await third.close();
+  await second.close();
+  await cp(join(dataDir, 'log'), join(directory, 'intact'), { recursive: true });
+  await damageLog(dataDir);
+  const asking = await open('c');
+  await eventually('the member has asked', async () => assert.ok(await hasMark()));
+  await asking.close();
+  await cp(join(directory, 'intact'), join(dataDir, 'log'), { recursive: true });
+  await (await open('b')).ready;
+  await remove(oldId);
+
+  const successor = await open('c');
+  await successor.ready;
+  assert.equal((await successor.client.get('kept', patient))?.text(), 'yes');
+  assert.notEqual(await idOfThird(), oldId);
+  assert.equal(await hasMark(), false);
+
+  // A request that came to nothing is forgotten, so a removal by an operator is final.
+  await successor.close();
+  await writeFile(join(dataDir, 'replacement-requested'), '');
+  const healthy = await open('c');
+  await healthy.ready;
+  await remove(await idOfThird());
+  assert.match((await healthy.failed).message, /was removed/);
 });

@@ -47,6 +47,8 @@ export type BootstrapOrJoinOptions = JoiningHooks & {
     >;
   /** Set if the directory has data with which the member cannot run. Such a member never bootstraps a cluster. */
   readonly unusable?: { readonly failure: Error; readonly owner: Identity | null };
+  /** Awaited before each request to be added. If it rejects, that request is not sent. */
+  readonly beforeApplying?: () => Promise<void>;
   /** Other new members ask here. */
   readonly peerListener: Pick<Listener, 'serve'>;
   readonly links: PeerLinks;
@@ -89,6 +91,7 @@ export async function startOverNetwork(
     ask: async (url) => ask(url, options, settings.limits),
     apply: async (url, admission) => {
       const { name, peerUrl, replaces } = admission;
+      await options.beforeApplying?.();
       if (admit !== undefined) {
         await admit(peerUrl, replaces);
         return null;

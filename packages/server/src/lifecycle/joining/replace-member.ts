@@ -6,6 +6,7 @@ import { logSizes } from '../../configuration/log-sizes.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ServerError } from '../../server-error.ts';
 import { bootstrapOrJoin, type BootstrapOrJoinOptions } from './bootstrap-or-join.ts';
+import { forgetReplacementRequest, recordReplacementRequest } from './replacement-request.ts';
 
 /** Why a member can never run again with its data. */
 export type Loss = {
@@ -47,12 +48,14 @@ export async function replaceMember({ kind, reason, failure }: Loss, options: Re
     if (error instanceof StorageError && error.code === 'damaged') return null;
     throw error;
   });
-  const joined = await bootstrapOrJoin({ ...options, unusable: { failure, owner } });
+  const beforeApplying = async (): Promise<void> => recordReplacementRequest(fileSystem, path);
+  const joined = await bootstrapOrJoin({ ...options, unusable: { failure, owner }, beforeApplying });
   assert(joined !== null, 'a member with data bootstraps no cluster');
   const { segmentMaxBytes } = logSizes(configuration);
   const successor = { ...joined, name };
   const oldData = kind === 'damaged' ? 'quarantine' : 'delete';
   const moved = await replaceOwner({ fileSystem, path, random, segmentMaxBytes, successor, oldData });
+  forgetReplacementRequest(path, logger);
   if (kind === 'damaged') logger.warn({}, `the damaged data is kept in ${moved.join(', ')}: check the disk`);
   else logger.info({}, `${reason}: its old data in ${path} was deleted`);
 }
