@@ -83,6 +83,7 @@ export const costlyFiles: readonly string[] = [
   'packages/server/src/observability/metrics/metrics.test.ts',
   'packages/server/src/server.test.ts',
   'packages/simulator/src/linearizability/search.property.test.ts',
+  'packages/storage/src/data-directory.test.ts',
   'packages/storage/src/recovery.test.ts',
   'packages/storage/src/snapshot-directory.test.ts',
   'packages/storage/src/write-ahead-log.test.ts',

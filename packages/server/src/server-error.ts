@@ -20,7 +20,8 @@ import type { StorageErrorCode } from '@quorate/storage';
  * - `discovery-failed`: the members could not be found by DNS.
  * - `unusable-token-key`: a key that `auth-token` names is missing, or does not fit.
  * - `unusable-backup`: a file or a variable for `backup-url` is missing or wrong. A bucket that fails only delays a first start.
- * - `backup-exists`: the member has no data, and would bootstrap an empty cluster beside the backup of that cluster.
+ * - `backup-exists`: the member has no data, and would bootstrap an empty cluster beside the backup of that cluster, or
+ *   in a directory whose restore did not finish.
  * - `removed`: the member was removed from its cluster.
  * - `other-history`: the data directory and the running cluster have two different timelines. The data is unchanged.
  * - `start-cancelled`: the start was cancelled.

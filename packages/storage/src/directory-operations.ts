@@ -56,3 +56,23 @@ export async function writeMark(fileSystem: FileSystem, path: string): Promise<v
     throw toStorageError(error, 'writing', path);
   }
 }
+
+/** Durably deletes the files with these names in one folder of a data directory. */
+export async function removeMatching(
+  fileSystem: FileSystem,
+  path: string,
+  part: string,
+  names: RegExp,
+): Promise<void> {
+  if (!(await listIfPresent(fileSystem, path)).includes(part)) return;
+  const directory = `${path}/${part}`;
+  try {
+    for (const name of await fileSystem.list(directory)) {
+      if (names.test(name)) await fileSystem.remove(`${directory}/${name}`);
+    }
+    // Also if it is empty: an interrupted attempt may have removed the names, and not durably.
+    await fileSystem.syncDirectory(directory);
+  } catch (error) {
+    throw toStorageError(error, 'discarding the data in', path);
+  }
+}

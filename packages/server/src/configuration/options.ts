@@ -399,7 +399,7 @@ export const options = {
     derivedDefault: '`false`',
     summary: 'Bootstraps an empty cluster although its backup has data.',
     reason:
-      'Without it, members without data [refuse to start](../operating/restore.md#members-refuse-to-start-empty) beside their backup in `backup-url` or `backup-dir`. Give it for one start only: `quorate doctor` warns while it is set. It never deletes data.',
+      'Without it, members without data [refuse to start](../operating/restore.md#members-refuse-to-start-empty) beside their backup in `backup-url` or `backup-dir`, and after a restore that did not finish. Give it for one start only: `quorate doctor` warns while it is set. It deletes only the files of an unfinished restore.',
   }),
   waitForBackup: derivedOption({
     name: 'wait-for-backup',

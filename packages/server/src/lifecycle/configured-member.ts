@@ -15,6 +15,7 @@ import {
 } from '@quorate/replica';
 import { defaultVersionPolicy, sourcesOf } from '@quorate/replica/internal';
 import { DataDirectory, type FileSystem, type Identity } from '@quorate/storage';
+import { hasUnfinishedRestore } from '@quorate/storage/internal';
 import { bootstrapConfiguration, tokenHashOf } from '../configuration/cluster-identity.ts';
 import { logSizes } from '../configuration/log-sizes.ts';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
@@ -31,6 +32,7 @@ import { memberIdentity } from './joining/member-identity.ts';
 import { nameTheDifference } from './joining/name-the-difference.ts';
 import { admitCaller } from './joining/peer-admission.ts';
 import { refuseEtcdData } from './joining/refuse-etcd-data.ts';
+import { startAfterUnfinishedRestore } from './joining/start-after-restore.ts';
 import type { Listener } from '../network/listen/listener.ts';
 import { withReplacement } from './log-damage.ts';
 import { MeasuredEngine } from '../observability/metrics/measured-engine.ts';
@@ -135,7 +137,11 @@ async function identityOf(
   if (found === null) await refuseEtcdData(host.fileSystem, configuration.dataDir);
   const needsDns = found === null || configuration.peerUrlAlias !== undefined;
   const known = needsDns ? await initialMembers() : configuration;
-  return memberIdentity(known, found, async () => bootstrapOrJoin({ ...host, configuration: known }));
+  return memberIdentity(known, found, async () => {
+    const options = { ...host, configuration: known };
+    const isUnfinished = await hasUnfinishedRestore(host.fileSystem, configuration.dataDir);
+    return isUnfinished ? startAfterUnfinishedRestore(options) : bootstrapOrJoin(options);
+  });
 }
 
 /** A restored state may take minutes to load. Initial members without data must meanwhile hear that it is coming. */

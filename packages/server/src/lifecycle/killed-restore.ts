@@ -1,29 +1,29 @@
-import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { scratchPrefix } from '@quorate/backup/internal/source';
 import type { FileSystem } from '@quorate/storage';
+import { hasUnfinishedRestore } from '@quorate/storage/internal';
 
 const scratchName = new RegExp(`^${scratchPrefix}[a-zA-Z\\d]{6}$`);
-/** The unfinished snapshot at the log position of a new cluster, which no running member writes. */
-const unfinishedSnapshot = 'snapshot/0000000000000001-0000000000000001.tmp';
 
 /**
- * Deletes what a killed restore has left in a data directory, so that it can be repeated. It does not touch the directory of a
- * member, or one that another process uses: the restore then refuses those.
+ * Deletes the scratch folders that a killed restore has left in a data directory, so that it can be repeated. `DataDirectory.create`
+ * deletes the rest. It does not touch the directory of a member, or one that another process uses: the restore then refuses those.
  */
 export async function clearKilledRestore(fileSystem: FileSystem, dataDir: string): Promise<void> {
-  // A restore writes this file from before it builds any state until it is nearly done.
-  if (!existsSync(join(dataDir, unfinishedSnapshot))) return;
+  if (!(await hasUnfinishedRestore(fileSystem, dataDir))) return;
   const result = await fileSystem.lock(`${dataDir}/lock`);
   if (result.kind !== 'acquired') return;
   try {
-    const names = await readdir(dataDir);
-    if (names.includes('identity.json')) return;
-    for (const name of [...names.filter((each) => scratchName.test(each)), unfinishedSnapshot]) {
-      await rm(join(dataDir, name), { recursive: true, force: true });
-    }
+    if (await hasUnfinishedRestore(fileSystem, dataDir)) await removeScratchFolders(dataDir);
   } finally {
     await result.lock.release();
+  }
+}
+
+/** The caller holds the lock of the directory. */
+export async function removeScratchFolders(dataDir: string): Promise<void> {
+  for (const name of await readdir(dataDir)) {
+    if (scratchName.test(name)) await rm(join(dataDir, name), { recursive: true, force: true });
   }
 }

@@ -1,0 +1,54 @@
+import { advice, flags } from '@quorate/protocol/internal';
+import { defaultStartLimits, type Joined } from '@quorate/replica/internal';
+import type { FileSystem } from '@quorate/storage';
+import { abandonRestore } from '@quorate/storage/internal';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+import { ServerError } from '../../server-error.ts';
+import { removeScratchFolders } from '../killed-restore.ts';
+import { ask } from './ask-member.ts';
+import { bootstrapOrJoin, type BootstrapOrJoinOptions } from './bootstrap-or-join.ts';
+
+type Options = Omit<BootstrapOrJoinOptions, 'configuration'> & {
+  readonly configuration: ServerConfiguration;
+  readonly fileSystem: FileSystem;
+};
+
+/**
+ * Like `bootstrapOrJoin`, for a locked directory with an unfinished restore. The member may join a running cluster, which has the data.
+ * Unless it has `start-empty`, it bootstraps none, and rejects with `backup-exists`: a program that restores its backup on that code
+ * repeats the restore. The files of the restore are deleted only if the member starts.
+ */
+export async function startAfterUnfinishedRestore(options: Options): Promise<Joined | null> {
+  const { configuration, fileSystem, logger } = options;
+  const { dataDir, startEmpty = false, initialClusterState } = configuration;
+  // Refuse before answering any peer. Empty peers would take the answer for consent to bootstrap an empty cluster.
+  if (!startEmpty && initialClusterState !== 'existing' && !(await findsCluster(options)))
+    throw refusal(dataDir);
+  const joined = await bootstrapOrJoin(options);
+  if (joined === null && !startEmpty) throw refusal(dataDir);
+  await removeScratchFolders(dataDir);
+  await abandonRestore(fileSystem, dataDir);
+  logger.warn({}, `deleted the files of an unfinished restore in ${dataDir}, and starts without them`);
+  return joined;
+}
+
+/** Whether a listed peer runs in a cluster, or is loading a restored state. */
+async function findsCluster(options: Options): Promise<boolean> {
+  const { name, initialCluster } = options.configuration;
+  const others = initialCluster.filter((member) => member.name !== name);
+  const answers = await Promise.all(
+    others.map(async ({ peerUrl }) => ask(peerUrl, options, defaultStartLimits)),
+  );
+  return answers.some(
+    (answer) =>
+      'description' in answer &&
+      (answer.description.settled !== null || answer.description.restoredFrom !== undefined),
+  );
+}
+
+function refusal(dataDir: string): ServerError {
+  return new ServerError(
+    'backup-exists',
+    advice`a restore into ${dataDir} did not finish, so this member has no data and would bootstrap an empty cluster. Repeat the restore with the same arguments: it removes what the first run has left. To start empty on purpose, delete that directory, or start the member once with ${flags({ 'start-empty': true })}`,
+  );
+}
