@@ -30,6 +30,9 @@ every member: if one is down, the command asks the next. Without either, it uses
 2. all members of your running \`quorate up\` that has port 2379, from any directory
 3. \`127.0.0.1:2379\`
 
+An endpoint can also be a Unix socket. \`--endpoints unix://DIR/sockets/client.sock\` reaches the member of a
+[shared directory](open-member.md#who-may-connect).
+
 | To | Option | Variable |
 |---|---|---|
 | use TLS, as root of a cluster with a secret | \`--cluster-secret-file FILE\` | \`QUORATE_CLUSTER_SECRET_FILE\` |
