@@ -18,9 +18,7 @@ import { UpProcess } from './harness/up-process.ts';
 const root = join(import.meta.dirname, '../..');
 const directory = await TemporaryDirectory.create();
 const at = (...path: string[]): string => join(directory.path, ...path);
-const steps = new FirstSteps(
-  new Guide('README.md', directory.path).blocks('kill -9 PID', 'member.client.put('),
-);
+const steps = new FirstSteps(new Guide('README.md', directory.path).blocks('kill -9 PID', 'count-data'));
 let file: string;
 let gitUrl: string;
 let packed: InstalledPackage;

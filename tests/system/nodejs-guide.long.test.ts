@@ -7,6 +7,7 @@ import * as quorate from 'quorate';
 import { eventually } from './harness/eventually.ts';
 import { freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
+import { withLongTimeout } from './harness/shared-counter.ts';
 import { runSnippet } from './harness/snippet.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
@@ -21,7 +22,7 @@ async function setUp(context: TestContext, page: string) {
   const directory = await TemporaryDirectory.create();
   process.chdir(directory.path);
   await symlink(join(root, 'node_modules'), 'node_modules');
-  const written = [7000, 7001, 7002, 7003, 7011, 7012, 7013];
+  const written = [7000, 7001, 7002, 7003, 7011, 7012, 7013, 8080];
   const free = await freePorts(written.length);
   const ports = Object.fromEntries(written.map((port, index) => [port, free[index] ?? 0]));
   const at = (port: number): string => `127.0.0.1:${ports[port]}`;
@@ -42,6 +43,7 @@ async function setUp(context: TestContext, page: string) {
     guide: new Guide(page, directory.path, ports),
     members: { a: at(7001), b: at(7002), c: at(7003) },
     moved: { a: at(7011), b: at(7012), c: at(7013) },
+    webUrl: `http://${at(8080)}`,
     openMember,
     closeAll,
     closeLast: async () => opened.at(-1)?.close(),
@@ -200,20 +202,31 @@ test('back up and restore', async (context) => {
   assert.ok(((await restored[0]?.client.put('a', '1', patient))?.revision ?? 0) > later.revision);
 });
 
-test('workers of node:cluster share one store, which the app for PM2 opens, too', async (context) => {
-  const { guide } = await setUp(context, 'docs/guides/embedded-deployment.md');
-  const [cluster, store] = guide.blocks('cluster.fork', 'member.failed');
-  await writeFile('cluster.mjs', cluster);
-  await writeFile('store.mjs', store);
-  {
-    await using primary = guide.start('node --conditions=quorate-source cluster.mjs');
-    await primary.prints(/(wrote revision \d+\n[^]*){2}/);
-    assert.deepEqual(primary.output.match(/revision \d+/g)?.toSorted(), ['revision 2', 'revision 3']);
-    const second = await guide.run('node --conditions=quorate-source store.mjs');
-    assert.match(second.stderr, /listenClientUrls, and use new QuorateClient/);
+/** Stops its two workers one after the other, and prints the count of visits before each stop. Workers exit with their primary. */
+const primaryProgram = `
+  import cluster from 'node:cluster';
+  import { once } from 'node:events';
+  import { get } from 'node:http';
+  import { text } from 'node:stream/consumers';
+  cluster.setupPrimary({ exec: 'web.mjs' });
+  const visit = async () => text((await once(get(process.argv[2], { agent: false }), 'response'))[0]);
+  const workers = [];
+  while (workers.length < 2) {
+    workers.push(cluster.fork());
+    await once(workers.at(-1), 'listening');
   }
-  await using app = guide.start('node --conditions=quorate-source store.mjs');
-  await app.prints(/quorate default: ready to serve/);
+  for (const worker of workers) {
+    process.stdout.write((await visit()) + (await visit()));
+    worker.process.kill('SIGINT');
+    console.log('exit', (await once(worker, 'exit'))[0]);
+  }`;
+
+test('workers of node:cluster share one store, and one takes over when the host stops', async (context) => {
+  const { guide, webUrl } = await setUp(context, 'docs/guides/embedded-deployment.md');
+  await writeFile('web.mjs', withLongTimeout(guide.block('member.failed')));
+  await writeFile('primary.mjs', primaryProgram);
+  const output = await guide.succeeds(`node --conditions=quorate-source primary.mjs ${webUrl}`);
+  assert.equal(output, '1\n2\nexit 0\n3\n4\nexit 0\n');
 });
 
 test('a job survives the death of its process', async (context) => {

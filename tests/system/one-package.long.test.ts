@@ -14,9 +14,7 @@ import { TemporaryDirectory } from './harness/temporary-directory.ts';
 const root = join(import.meta.dirname, '../..');
 const directory = await TemporaryDirectory.create();
 const at = (...path: string[]): string => join(directory.path, ...path);
-const steps = new FirstSteps(
-  new Guide('README.md', directory.path).blocks('kill -9 PID', 'member.client.put('),
-);
+const steps = new FirstSteps(new Guide('README.md', directory.path).blocks('kill -9 PID', 'count-data'));
 let packed: InstalledPackage;
 
 // Every process here has a cache of its own user, and knows no cluster of the developer.
@@ -35,6 +33,7 @@ for (const name of supportedRuntimes) {
   test(`the README works on ${name}`, async () => {
     assert.doesNotMatch(await steps.followReadme(packed, name), /from npm/);
     assert.equal(await steps.runExample(packed, name), 'hello\n');
+    await steps.shareStore(packed, name);
   });
 }
 

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, mkdtempDisposable, rm, writeFile } from 'node:fs/promises';
 import { stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
+import { checkTwoCounters, withLongTimeout } from './harness/shared-counter.ts';
 
-const root = join(import.meta.dirname, '../..');
+const parent = join(import.meta.dirname, '../../node_modules/.cache');
 
 /** Runs an example, and returns what it prints. It finds the packages as in a project that has installed them. */
 async function run(example: string): Promise<string> {
-  const parent = join(root, 'node_modules/.cache');
   await mkdir(parent, { recursive: true });
   const directory = await mkdtemp(join(parent, 'readme-'));
   try {
@@ -26,9 +26,12 @@ async function run(example: string): Promise<string> {
   }
 }
 
-test('the example in the README works', async () => {
-  const example = new Guide('README.md').block('member.client.put(');
-  assert.equal(await run(example), 'hello\n');
+test('two processes of the example in the README share a counter, and one survives the other', async () => {
+  await mkdir(parent, { recursive: true });
+  await using directory = await mkdtempDisposable(join(parent, 'readme-'));
+  const example = new Guide('README.md').block('count-data');
+  await writeFile(join(directory.path, 'count.mjs'), withLongTimeout(example));
+  await checkTwoCounters(directory.path, [process.execPath, '--conditions=quorate-source', 'count.mjs']);
 });
 
 test("the client and the server in gRPC's README talk to each other", async () => {

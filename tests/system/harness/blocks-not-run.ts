@@ -15,7 +15,7 @@ export const blocksNotRun = [
   [
     'docs/guides/embedded-deployment.md',
     'pm2 start',
-    'needs PM2; nodejs-guide.long.test.ts runs store.mjs without it',
+    'needs PM2; nodejs-guide.long.test.ts runs web.mjs without it',
   ],
   ['docs/operating/members.md', 'systemctl restart', needsRoot],
   ['docs/operating/console.md', 'proxy_pass', 'needs nginx'],

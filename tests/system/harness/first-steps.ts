@@ -6,10 +6,19 @@ import { deadLinks } from './dead-links.ts';
 import { freePortRange } from './free-ports.ts';
 import type { InstalledPackage } from './installed-package.ts';
 import { type Runtime, runtime } from './runtimes.ts';
+import { checkTwoCounters, withLongTimeout } from './shared-counter.ts';
 import { UpProcess } from './up-process.ts';
 
 /** The Node.js versions on which an installation must work as it is. */
 export const supportedRuntimes = ['node22', 'node24.0', 'node26'] as const;
+
+const unsharedProgram = `import { openMember } from 'quorate';
+
+const member = await openMember({ dataDir: 'hello-data' });
+await member.client.put('greeting', 'hello', { timeoutMs: 120_000 });
+console.log((await member.client.get('greeting', { timeoutMs: 120_000 }))?.text());
+await member.close();
+`;
 
 /** What a new user does with an installed package, by two blocks of the README. */
 export class FirstSteps {
@@ -39,10 +48,19 @@ export class FirstSteps {
     return up.output;
   }
 
+  /** Runs the README's example of a shared store in two processes, and kills the host. */
+  async shareStore({ project }: InstalledPackage, name: Runtime): Promise<void> {
+    const here = join(project, `${name}-shared`);
+    await mkdir(here);
+    await writeFile(join(here, 'count.mjs'), withLongTimeout(this.#example));
+    await checkTwoCounters(here, [await runtime(name), 'count.mjs']);
+  }
+
+  /** Runs a program with an unshared member. Resolves to its output. */
   async runExample({ project }: InstalledPackage, name: Runtime): Promise<string> {
     const here = join(project, `${name}-example`);
     await mkdir(here);
-    await writeFile(join(here, 'example.mjs'), this.#example);
+    await writeFile(join(here, 'example.mjs'), unsharedProgram);
     return (await succeed(await runtime(name), ['example.mjs'], { directory: here })).stdout;
   }
 }
