@@ -255,3 +255,30 @@ test('a large conditional put with a TTL finds its lease after a compaction', ()
     ]);
     assert.equal((await client.get('a'))?.lease, lease);
   }));
+
+test('a large conditional put with a TTL succeeds although its signal is aborted once it has taken effect', () =>
+  withTestCluster(options, async ({ client }) => {
+    const cancel = new AbortController();
+    await client.put('first', '');
+    const put = client.put('a', 'x'.repeat(2000), { ifRevision: 0, ttlSeconds: 600, signal: cancel.signal });
+    await client.put('a', 'later', { ifRevision: 1 }).catch((error) => assert.equal(error.code, 'conflict'));
+    cancel.abort();
+    assert.equal((await put).lease, (await client.get('a'))?.lease);
+  }));
+
+test('a transaction without room for its ifRevisions checks them before its commit, and warns', (t) =>
+  withTestCluster(options, async ({ client }) => {
+    const warn = t.mock.method(process, 'emitWarning', () => undefined);
+    const copy = (count) =>
+      client.transact(async (tx) => {
+        for (let n = 0; n < count; n += 1)
+          tx.put(`to/${n}`, `${await tx.get(`from/${n}`)}`, { ifRevision: 0 });
+      });
+    await assert.rejects(copy(129), { code: 'too-many-operations' });
+    await copy(70);
+    assert.match(String(warn.mock.calls.at(-1)?.arguments[0]), /not atomically/);
+    await assert.rejects(copy(70), { ...conflict, key: 'to/0' });
+    assert.equal((await client.get('to/69'))?.version, 1);
+    for (const ifRevision of ['', NaN]) await client.set('to/0', 'v', { ifRevision } as never);
+    assert.match(String(warn.mock.calls.at(-1)?.arguments[0]), /^ifRevision is NaN/);
+  }));

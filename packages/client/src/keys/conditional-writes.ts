@@ -1,7 +1,6 @@
 /** Puts and deletions with `held` or `ifRevision`. While those hold, they have the results and errors of plain ones. */
 import type { DeleteRangeRequest, RequestOp } from '@quorate/protocol/internal';
 import type { Bytes } from '../bytes.ts';
-import { toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { isGiven } from '../options/option-names.ts';
 import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
@@ -54,15 +53,18 @@ export async function putConditionally(
   return withJson({ revision, previous: written.previous, lease });
 }
 
-/** Reads the lease that a key had at `modRevision`. The put has taken effect, so no error has the outcome `none`. */
+/**
+ * Reads the lease that a key had at `modRevision`. The put has taken effect, so no error has the outcome `none`,
+ * and the caller's signal no longer cancels the call.
+ */
 async function readLease(
   caller: Caller,
   { key, modRevision }: KeyValue,
-  remaining: () => WriteOptions,
+  remaining: ReturnType<typeof sharedLimit>,
 ): Promise<bigint> {
   // A namespace that is closing waits for this call, but would refuse its second request.
   const read = (revision: number): Promise<RangePage> =>
-    readPage(caller.root, { key: caller.wholeKey(key) }, { ...toCallOptions(remaining()), revision });
+    readPage(caller.root, { key: caller.wholeKey(key) }, { timeoutMs: remaining().timeoutMs, revision });
   try {
     const { items } = await read(modRevision).catch((error: unknown) => {
       // A compaction keeps the latest version of each key.

@@ -37,7 +37,10 @@ export function toWriteOptions({ timeoutMs, signal, held }: WriteOptions): Write
 }
 
 /** Returns a function that makes the options for each of several requests, which share one time limit. */
-export function sharedLimit({ settings }: Caller, options: WriteOptions): () => WriteOptions {
+export function sharedLimit(
+  { settings }: Caller,
+  options: WriteOptions,
+): () => WriteOptions & { readonly timeoutMs: number } {
   const { deadlineMs } = timeLimitOf(options, settings);
   return () => ({
     timeoutMs: Math.max(1, Math.ceil(deadlineMs - settings.clock.nowMs())),

@@ -1,21 +1,35 @@
 /** The option `ifRevision`: a write of one key takes effect only if the key still has that revision. */
 import type { Bytes } from '../bytes.ts';
 import { isGiven } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
 import { compare, type Comparison } from './compare.ts';
 import { natural } from './read-options.ts';
+
+const warned = new Set<string>();
 
 /**
  * The revision that these options require, or undefined if they require none. Throws `invalid-argument`.
  *
  * Only `put` and `delete` insist on a number. Other calls ignored the option in earlier releases, so working programs pass them
- * a bigint, the digits from a form, or the `false` of `isChecked && revision`.
+ * a bigint, the digits from a form, or the `false` of `isChecked && revision`. An empty field of a form gives `''`, and a missing
+ * one can give NaN. Those set no condition, with a warning.
  */
 export function requiredRevision(options: { readonly ifRevision?: unknown } | null): number | undefined {
   const given = options?.ifRevision;
   if (!isGiven(given) || given === false) return undefined;
+  if (given === '' || Number.isNaN(given)) {
+    warnOfRevision(`ifRevision is ${describeArgument(given)}, so the write has no condition.`);
+    return undefined;
+  }
   const isWhole = typeof given === 'bigint' || (typeof given === 'string' && /^\d+$/.test(given));
   return natural('ifRevision', isWhole ? Number(given) : (given as number));
+}
+
+/** Warns that an `ifRevision` does not protect its write, once for each of the few messages. */
+export function warnOfRevision(message: string): void {
+  if (warned.has(message)) return;
+  warned.add(message);
+  process.emitWarning(message, { type: 'QuorateWarning', code: 'QUORATE_IF_REVISION' });
 }
 
 /** A missing key has the revision 0. Throws `invalid-argument`. */
