@@ -87,7 +87,7 @@ for (const isAlone of [true, false]) {
     const first = await open('a', options);
     const { client } = first;
     const hour = { ttlSeconds: 3_600 };
-    await first.ready;
+    // Without `ready`, the first lock comes before the new store has raised its cluster version.
     await client.lock('owned/lock', hour);
     await client.namespace('owned/').tryLock('tried', hour);
     await client.campaign('owned/campaign', 'a', hour);
