@@ -134,6 +134,7 @@ const sections: readonly Section[] = [
       'docs/internals/power-loss.md',
       'docs/internals/learn-raft.md',
       'CONTRIBUTING.md',
+      'tests/README.md',
       'docs/internals/cluster-versions.md',
       'docs/internals/outcomes.md',
       'docs/internals/nilext.md',
