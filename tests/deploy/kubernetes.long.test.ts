@@ -495,7 +495,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
       const bucket = await writeSmallBackup(join(plane.directory, 'helm'));
       const output = await whileIdle(
         `tar -cC ${bucket}/.. bucket | kubectl exec -i quorate-0 -- tar -xC /tmp
-        ${steps.restore.replace('s3://backups/quorate', 'file:///tmp/bucket')}`,
+        ${steps.restore.replace('sh -c', 'env QUORATE_BACKUP_URL=file:///tmp/bucket sh -c')}`,
       );
       await members(3);
       assert.equal((await client.get('color'))?.text(), 'blue');
