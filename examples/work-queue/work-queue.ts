@@ -26,7 +26,9 @@ export type Attempt = {
 
 /**
  * A worker can die after its work and before its result is stored, so a task may run again. Use `id` as the
- * idempotency key of any effect outside Quorate. A handler that hangs keeps its claim, so give its calls timeouts.
+ * idempotency key of any effect outside Quorate. A handler that awaits forever keeps its claim, so give its calls
+ * timeouts. A handler that blocks the event loop for longer than `claimTtlSeconds` loses its claim, because the
+ * client cannot renew it. Its result is then discarded and the task runs again, so do such work in a worker thread.
  */
 export type Handler = (attempt: Attempt) => Promise<string>;
 
