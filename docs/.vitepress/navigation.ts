@@ -30,6 +30,7 @@ const sections: readonly Section[] = [
       'docs/guides/choosing-a-call.md',
       'docs/guides/watches.md',
       'docs/guides/transactions.md',
+      'docs/guides/idempotent-requests.md',
       'docs/guides/feature-flags.md',
       'docs/guides/values.md',
       'docs/guides/pagination.md',
