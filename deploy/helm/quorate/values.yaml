@@ -71,7 +71,8 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# Your fields are merged into the defaults. A field that is "" or null is left out, and "enabled: false" leaves out all.
+# Your fields are merged into the defaults. A field that is "" is left out, and "enabled: false" leaves out all.
+# Do not use null for that: Helm 4 drops it from the values of a dependency, so the default would stay.
 # The defaults are runAsNonRoot, 1000 as runAsUser, runAsGroup and fsGroup, and the runtime's seccomp profile.
 podSecurityContext: {}
 # The defaults are a read-only root, no capabilities and no privilege escalation.
