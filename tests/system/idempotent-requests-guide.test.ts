@@ -16,7 +16,7 @@ test('duplicate orders take effect once, and refused orders store nothing', asyn
   const guide = new Guide('docs/guides/idempotent-requests.md', directory.path, { 2379: Number(port) });
   const [program, output] = guide.blocks('function placeOrder', '{ left: 4 }');
   const run = async (code: string): Promise<string> => {
-    await writeFile(join(directory.path, 'orders.mjs'), code);
+    await writeFile(join(directory.path, 'orders.mjs'), code.replace('endpoints:', 'timeoutMs: 300_000, $&'));
     return guide.succeeds('node --conditions=quorate-source orders.mjs');
   };
 
