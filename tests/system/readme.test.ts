@@ -5,9 +5,12 @@ import { stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { openMember, QuorateClient } from 'quorate';
 import { freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
 import { checkTwoCounters, withLongTimeout } from './harness/shared-counter.ts';
+import { runSnippet } from './harness/snippet.ts';
+import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 const parent = join(import.meta.dirname, '../../node_modules/.cache');
 
@@ -32,6 +35,20 @@ test('two processes of the example in the README share a counter, and one surviv
   const example = new Guide('README.md').block('count-data');
   await writeFile(join(directory.path, 'count.mjs'), withLongTimeout(example));
   await checkTwoCounters(directory.path, [process.execPath, '--conditions=quorate-source', 'count.mjs']);
+});
+
+test("the README's typed transaction moves the money once, and the schema refuses an overdraft", async () => {
+  const example = new Guide('README.md').block('accounts.in(tx)');
+  await using directory = await TemporaryDirectory.create();
+  await using member = await openMember({
+    dataDir: directory.path,
+    listenClientUrls: ['http://127.0.0.1:0'],
+  });
+  await using client = new QuorateClient({ endpoints: member.clientUrls, timeoutMs: 300_000 });
+  await runSnippet(example, { client });
+  await assert.rejects(runSnippet(example, { client }), { code: 'invalid-value' });
+  const accounts = await client.values('accounts/').getMany(['ada', 'grace']);
+  assert.deepEqual(accounts, [{ balance: 40 }, { balance: 60 }]);
 });
 
 test("the client and the server in gRPC's README talk to each other", async () => {
