@@ -1,4 +1,4 @@
-// Takes the pictures of the console for the documentation: starts a cluster, lets it work for a while, and saves each page.
+// Takes the pictures of the console for the documentation: starts a cluster, lets it work through a failover, and saves each page.
 // Run it with `npm run docs:screenshots`, or with another number of seconds and another directory:
 // `npm run docs:screenshots -- 600 /tmp/pictures`.
 import { randomBytes } from 'node:crypto';
@@ -39,18 +39,18 @@ for (const service of ['billing', 'checkout']) {
 }
 await using life = await DailyLife.begin(clients);
 await using browser = await ConsoleBrowser.open();
-const own = cluster.member(0);
-const page = await browser.visit(own.endpoint);
+const leader = await cluster.leader();
+const [follower = leader] = await cluster.followers();
+const page = await browser.visit(follower.endpoint);
 console.log(`The cluster works for ${seconds} seconds.`);
 const partMs = (Number(seconds) * 1_000) / 3;
-await sleep(partMs);
-const follower = (await cluster.followers()).find((member) => member !== own);
-await follower?.stop();
-await sleep(partMs / 4);
-const leader = await cluster.startAll();
-await sleep(partMs);
-const { memberId } = await cluster.status(leader === own ? cluster.member(1) : own);
-await cluster.client.moveLeader(leader.endpoint, memberId);
+await sleep(2 * partMs);
+// The picture of the page Cluster shows the three steps of a failover.
+const failover = page.getByRole('list', { name: 'Failover' });
+await leader.kill();
+await failover.getByText('took over within').waitFor();
+await cluster.startAll();
+await failover.getByText(`${leader.name} is back`).waitFor();
 await sleep(partMs);
 console.log(`It has had ${life.requests} requests.`);
 
