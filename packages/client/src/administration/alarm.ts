@@ -8,7 +8,7 @@ import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { withJson } from '../with-json.ts';
 
-/** A fault that the cluster reports until it is cleared. Member 0n means the whole cluster. */
+/** A fault that the cluster reports until it is cleared. A `memberId` of 0n means the whole cluster. */
 export type Alarm = {
   readonly memberId: bigint;
   /**

@@ -4,7 +4,7 @@ import type { Caller } from '../calls/caller.ts';
 
 const { methods } = authService;
 
-/** Switches on and off whether users must log in: `client.authentication`. */
+/** Turns authentication on and off: `client.authentication`. */
 export class Authentication {
   readonly #caller: Caller;
 
@@ -12,19 +12,19 @@ export class Authentication {
     this.#caller = caller;
   }
 
-  /** From now on, users must log in. There must be a user `root` with the role `root`, else it rejects. */
+  /** Turns authentication on, so that users must log in. Rejects unless a user `root` with the role `root` exists. */
   async enable(options: CallOptions = {}): Promise<void> {
     callOptions.check('authentication.enable', options, arguments[1]);
     await this.#caller.write(methods.authEnable, {}, options);
   }
 
-  /** From now on, everybody may do everything. Users and roles are kept. */
+  /** Turns authentication off, so that every client has full access. Users and roles are kept. */
   async disable(options: CallOptions = {}): Promise<void> {
     callOptions.check('authentication.disable', options, arguments[1]);
     await this.#caller.write(methods.authDisable, {}, options);
   }
 
-  /** Whether users must log in, and the number of changes of users, roles and permissions. */
+  /** Whether authentication is on, and the auth revision, which counts the changes to users, roles and permissions. */
   async status(
     options: CallOptions = {},
   ): Promise<{ readonly isEnabled: boolean; readonly revision: number }> {

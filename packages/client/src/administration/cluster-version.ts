@@ -5,16 +5,25 @@ import type { Route } from '../endpoints/endpoint-set.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { withDeepJson } from '../with-json.ts';
 
-/** The cluster version, and what the members understand. docs/operating/upgrades.md lists the versions with their releases. */
+/**
+ * The cluster version, and the versions that the members support. docs/operating/upgrades.md lists the versions with
+ * their releases.
+ */
 export type ClusterVersion = {
   readonly version: number;
   /** All members, learners too, by name. */
   readonly members: readonly MemberVersion[];
-  /** How long after the upgrade of the last member the version rises by itself, by the options of the member that answered. */
+  /**
+   * The delay between the upgrade of the last member and the automatic rise of the version, as configured on the member
+   * that answered.
+   */
   readonly delayMs: number;
   /** Whether the cluster takes one-round-trip writes. */
   readonly isNilext: boolean;
-  /** The revision at which the cluster left version 4, if it has. It does not know the TTLs of keys that were deleted before. */
+  /**
+   * The revision at which the cluster was raised from version 4, if it was. The TTLs of keys that were deleted before
+   * that revision are unknown.
+   */
   readonly version4EndRevision?: number;
 };
 
@@ -22,11 +31,13 @@ export type MemberVersion = {
   readonly id: bigint;
   /** Empty if the member was added and has never started. */
   readonly name: string;
-  /** The release of Quorate that it runs. Null if it does not answer. */
+  /** The release of Quorate that the member runs. Null if the member does not answer. */
   readonly release: string | null;
-  /** The highest cluster version that it understands. Null if it does not answer, or its release is too old to say. */
+  /**
+   * The highest cluster version that the member supports. Null if the member does not answer, or is too old to report it.
+   */
   readonly versionMax: number | null;
-  /** True if it has the option `hold-cluster-version`. */
+  /** True if the member runs with the option `hold-cluster-version`. */
   readonly isHolding: boolean;
 };
 

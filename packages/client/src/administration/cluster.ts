@@ -19,9 +19,9 @@ export type ClusterMember = {
   readonly id: bigint;
   /** Empty if the member was added and has never started. */
   readonly name: string;
-  /** The URLs at which other members reach it. */
+  /** The URLs at which other members reach this member. */
   readonly peerUrls: readonly string[];
-  /** The URLs at which clients reach it. Empty if the member has never started. */
+  /** The URLs at which clients reach this member. Empty if the member has never started. */
   readonly clientUrls: readonly string[];
   /** True if it receives the log but has no vote. */
   readonly isLearner: boolean;
@@ -36,14 +36,15 @@ export type MemberStatus = {
   readonly endpoint: string;
   readonly clusterId: bigint;
   /**
-   * The random id of the bootstrap, restore or recovery with which its data began. Members of one cluster id with different
-   * history ids have different data. Missing for etcd, below cluster version 5, and until the member has learned it.
+   * The random id of the bootstrap, restore or recovery that the member's data descends from. Members with the same
+   * cluster id but different history ids have different data. Absent for etcd, below cluster version 5, and until the
+   * member has learned the id.
    */
   readonly historyId?: bigint;
   readonly memberId: bigint;
-  /** The version of etcd whose API it serves. `QuorateClient.release` returns the release of Quorate. */
+  /** The etcd version whose API the member serves. `QuorateClient.release` returns the release of Quorate. */
   readonly version: string;
-  /** 0n if it knows no leader. */
+  /** The id of the leader, or 0n if the member knows of none. */
   readonly leader: bigint;
   readonly isLeader: boolean;
   readonly isLearner: boolean;
@@ -56,9 +57,9 @@ export type MemberStatus = {
   /** The size of the database on disk, and how much of it is in use. */
   readonly databaseBytes: number;
   readonly databaseInUseBytes: number;
-  /** The size in use from which the cluster refuses writes. 0 if the member does not report it. */
+  /** The space quota: the cluster refuses writes once the size in use reaches it. 0 if the member does not report it. */
   readonly quotaBytes: number;
-  /** Alarms and faults, as text for people. */
+  /** Alarms and faults, as human-readable text. */
   readonly errors: readonly string[];
 };
 

@@ -17,22 +17,22 @@ export type MemberDiagnosis = {
   readonly peers: readonly PeerDiagnosis[];
   /** The URLs at which other hosts reach the member without TLS. */
   readonly plaintextUrls: readonly string[];
-  /** Its `--leader-priority`. Absent if that is 0. */
+  /** The member's `--leader-priority`. Absent if that is 0. */
   readonly leaderPriority?: number;
   /** Absent if the member has no `--backup-url`. */
   readonly backup?: BackupDiagnosis;
   /** The newest backup chain that the member sees. Empty if there is none, absent if unknown. */
   readonly backupChain?: string;
   /**
-   * The options that all members should share. `effect` is what to compare, and `argument` the value for a new member; either
-   * is empty where it does not apply. Absent for releases before 0.3.0.
+   * The options that should be equal on all members. Compare `effect` between members, and pass `argument` to a new
+   * member. Either is empty where it does not apply. Absent for releases before 0.3.0.
    */
   readonly settings?: readonly {
     readonly name: string;
     readonly effect: string;
     readonly argument: string;
   }[];
-  /** What the member itself finds wrong. Absent for releases before 0.3.0. */
+  /** The problems that the member has detected in itself. Absent for releases before 0.3.0. */
   readonly concerns?: readonly {
     readonly check: string;
     readonly isFailure: boolean;
@@ -44,29 +44,37 @@ export type MemberDiagnosis = {
     /** The puts and deletions since the compacted revision. */
     readonly changes: number;
     /**
-     * `periodic`, `revision` or `all`, if the options say so. Otherwise `default`, or `unset` for an upgraded or restored store.
-     * With these two, the other fields have the default retention.
+     * The retention rule: `periodic`, `revision` or `all` if one is configured. Otherwise `default`, or `unset` for an
+     * upgraded or restored store. For `default` and `unset`, the other fields describe the default retention.
      */
     readonly rule: string;
     readonly retentionMs: number;
-    /** The number of revisions to keep, or with the default retention the least number of replaced versions. */
+    /**
+     * The number of revisions to keep. With the default retention, it is the minimum number of replaced versions to keep.
+     */
     readonly count: number;
   };
 };
 
-/** The continuous backup, as one member sees it. The writer knows best: the others look every minute. */
+/**
+ * The continuous backup, as one member sees it. The member that writes the backup is up to date; other members check once
+ * a minute.
+ */
 export type BackupDiagnosis = {
   readonly url: string;
-  /** Tells keys apart, and does not reveal them. Null if the backup is not encrypted. */
+  /** Identifies the encryption key without revealing it. Null if the backup is not encrypted. */
   readonly keyId: string | null;
   readonly retentionMs: number;
   /** Whether the member leads, and so writes the backup. */
   readonly isWriter: boolean;
-  /** For how long the oldest change that the backup lacks has waited. 0 if it lacks none. */
+  /** The backup's lag: the age of the oldest change that is not backed up yet. 0 if the backup is up to date. */
   readonly ageMs: number;
-  /** The first moment of the current chain, with its time since 1970. Null while there is none. */
+  /**
+   * The earliest restore point of the current backup chain, with its time in milliseconds since 1970. Null while there is
+   * none.
+   */
   readonly oldest: { readonly revision: number; readonly timeMs: number } | null;
-  /** The last moment that can be restored. Null while there is none. */
+  /** The latest restore point. Null while there is none. */
   readonly newest: { readonly revision: number; readonly timeMs: number } | null;
   /** Why the last attempt failed; null if it succeeded. */
   readonly problem: string | null;
@@ -77,7 +85,7 @@ export type PeerDiagnosis = {
   /** The reason why the peer did not answer; null if it answered. */
   readonly problem: string | null;
   readonly roundTripMs: number;
-  /** How far its clock is ahead of the member's clock, with an error of up to half a round trip. */
+  /** How far the peer's clock is ahead of the member's clock, with an error of up to half a round trip. */
   readonly clockOffsetMs: number;
   readonly version: string;
 };

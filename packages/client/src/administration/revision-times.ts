@@ -4,8 +4,8 @@ export type RevisionTimes = {
   readonly memberId: bigint;
   readonly nowMs: number;
   /**
-   * Each revision was the latest from `fromMs` to `untilMs`. The oldest is first. The older they are, the more revisions
-   * between them are left out.
+   * Each revision was the current one from `fromMs` to `untilMs`. Sorted oldest first. The list is a sample, which gets
+   * sparser with age.
    */
   readonly spans: readonly { readonly revision: number; readonly fromMs: number; readonly untilMs: number }[];
 };

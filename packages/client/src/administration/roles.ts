@@ -18,7 +18,7 @@ const accessTypes: Readonly<Record<Access, auth.Permission_Type>> = {
   readwrite: auth.Permission_Type.READWRITE,
 };
 
-/** Manages roles, for somebody with the role `root`, who may do everything: `client.roles`. */
+/** Manages roles: `client.roles`. The caller needs the role `root`, which has every permission. */
 export class Roles {
   readonly #caller: Caller;
 
@@ -32,7 +32,7 @@ export class Roles {
     await this.#caller.write(methods.roleAdd, { name: named('role', name) }, options);
   }
 
-  /** Deletes a role, and takes it from all users. */
+  /** Deletes a role, and revokes it from all users. */
   async remove(name: string, options: CallOptions = {}): Promise<void> {
     callOptions.check('roles.remove', options, arguments[2]);
     await this.#caller.write(methods.roleDelete, { role: named('role', name) }, options);
@@ -54,7 +54,7 @@ export class Roles {
     await this.#caller.write(methods.roleGrantPermission, { name: named('role', name), perm }, options);
   }
 
-  /** Takes back the permission for a range, which must be the same as when it was granted. */
+  /** Revokes the permission for a range. The range must be exactly the one that was granted. */
   async revokePermission(name: string, range: KeyRange, options: CallOptions = {}): Promise<void> {
     checkRangeCall(callOptions, 'roles.revokePermission', range, options, arguments[3]);
     const request = { role: named('role', name), ...toWireRange(range) };

@@ -11,7 +11,7 @@ export type SnapshotPart = {
   readonly bytes: Uint8Array;
   /** About how many bytes follow. 0 in the last part. */
   readonly remainingBytes: number;
-  /** The revision of the snapshot. 0 if the server does not say it, like etcd. */
+  /** The revision of the snapshot. 0 if the server does not report it, as with etcd. */
   readonly revision: number;
 };
 

@@ -5,17 +5,23 @@ import type { Caller } from '../calls/caller.ts';
 import { OptionNames } from '../options/option-names.ts';
 import { describeArgument, QuorateError } from '../quorate-error.ts';
 
-/** The member reads every version, which takes seconds for each million. So `timeoutMs` is five minutes by default. */
+/**
+ * The options of `usage`. The member scans every stored version, which takes seconds per million, so `timeoutMs` defaults
+ * to five minutes.
+ */
 export type UsageOptions = CallOptions & {
   /** What separates the levels of keys. Default: `/`. */
   readonly separator?: Bytes;
-  /** A row ends with so many separators after the prefix. A key with fewer is a row of its own. Default: 1. */
+  /**
+   * Groups keys into rows by their first `depth` levels after the prefix. A key with fewer separators gets its own row.
+   * Default: 1.
+   */
   readonly depth?: number;
   /** The most rows, up to 1,000. Default: 20. */
   readonly limit?: number;
 };
 
-/** Bytes are those of keys and values, without the overhead of the engine. */
+/** The totals for a set of keys. Sizes count keys and values, without the engine's overhead. */
 export type UsageSum = {
   readonly keys: number;
   readonly liveBytes: number;
@@ -29,13 +35,13 @@ export type PrefixUsage = UsageSum & {
   readonly prefix: Uint8Array;
   /** The prefix, decoded as UTF-8. */
   readonly prefixText: string;
-  /** The row is one key, not all that begin with it. */
+  /** True if the row is a single key rather than a prefix. */
   readonly isKey: boolean;
 };
 
-/** What fills the store. Keys that change during the measurement count as they are when their turn comes. */
+/** The space used in the store. This is not a snapshot: each key is counted as it is when the scan reaches it. */
 export type Usage = {
-  /** The largest first, by live and history bytes together. */
+  /** The rows, sorted by the sum of live and history bytes, largest first. */
   readonly rows: readonly PrefixUsage[];
   /** The sum of the rows beyond the limit, and their number. */
   readonly rest: UsageSum & { readonly rows: number };
@@ -51,7 +57,7 @@ export type Usage = {
     /** The rest of the size in use, such as the headers of versions and the engine's pages. */
     readonly overheadBytes: number;
   };
-  /** The time in which writes were counted: the last minute, or less after a start or a compaction. */
+  /** The window over which writes were counted: the last minute, or less after a restart or a compaction. */
   readonly windowMs: number;
   /** The user may read only a part of the prefix, and only that part was measured. */
   readonly isPartial: boolean;

@@ -14,7 +14,7 @@ const addOptions = new OptionNames<CallOptions & { password?: string }>(
   },
 );
 
-/** Manages the users of the cluster, for somebody with the role `root`: `client.users`. */
+/** Manages the users of the cluster: `client.users`. The caller needs the role `root`. */
 export class Users {
   readonly #caller: Caller;
 
@@ -23,8 +23,8 @@ export class Users {
   }
 
   /**
-   * Adds a user, who may do nothing without a role. Without a password, a user can only log in by a certificate whose
-   * common name is that of the user.
+   * Adds a user, who has no permissions until granted a role. A user without a password can log in only with a
+   * certificate whose common name is the user's name.
    */
   async add(name: string, options: CallOptions & { readonly password?: string } = {}): Promise<void> {
     addOptions.check('users.add', options, arguments[2]);
@@ -40,7 +40,7 @@ export class Users {
     await this.#caller.write(methods.userAdd, request, options);
   }
 
-  /** Deletes a user. Whoever has logged in as this user can do nothing more. */
+  /** Deletes a user. Clients that are logged in as this user lose all access. */
   async remove(name: string, options: CallOptions = {}): Promise<void> {
     callOptions.check('users.remove', options, arguments[2]);
     await this.#caller.write(methods.userDelete, { name: named('user', name) }, options);
@@ -71,7 +71,7 @@ export class Users {
     return (await this.#caller.read(methods.userList, {}, options)).users;
   }
 
-  /** The names of the roles of a user. Everybody may ask for their own. */
+  /** The names of a user's roles. Every user may list their own roles. */
   async roles(name: string, options: CallOptions = {}): Promise<readonly string[]> {
     callOptions.check('users.roles', options, arguments[2]);
     const request = { name: named('user', name) };

@@ -2,7 +2,7 @@ import { type NameList, OptionNames } from '../options/option-names.ts';
 
 /** The options of every call. */
 export type CallOptions = {
-  /** The time limit of the whole call, in milliseconds. Default: the client's `timeoutMs`. */
+  /** The timeout of the whole call, in milliseconds. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number;
   /** Cancels the call when aborted. A write that was already sent may still take effect. */
   readonly signal?: AbortSignal | undefined;

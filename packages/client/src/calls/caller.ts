@@ -28,32 +28,35 @@ import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { type Span, writtenKeysOf } from '../sessions/written-keys.ts';
 import type { CallEnd } from '../waiting/admission-queue.ts';
 
-/** Writes that wait for the end of the iteration, to travel together. */
+/** Writes that are buffered until the end of the event loop's iteration, to be sent as a batch. */
 export type HeldWrites = { sendIndividually(): void };
 
-/** The calls of a batch have no path of their own. */
+/** `path` is absent for the puts of a batch. */
 type EndedCall = Pick<PreparedCall, 'writeId' | 'ticket'> & { readonly path?: string };
 
 const txnPath = kvService.methods.txn.path;
 const revokePath = leaseService.methods.leaseRevoke.path;
 
-/** Takes a call from its beginning to its end: a slot, for a write an id in the client session, and the attempts. */
+/**
+ * Runs a call from start to finish: acquires a concurrency slot, gives a write its id in the client session, and makes
+ * the attempts.
+ */
 export class Caller implements MemberLister {
   readonly settings: Settings;
   readonly sender: Sender;
   readonly limiter: CallLimiter;
   readonly sessions: ClientSessions;
-  /** The caller of the client itself, which a client and all its namespaces have in common. It takes whole keys. */
+  /** The top-level client's caller, shared by all its namespaces. It takes full keys, with any namespace prefix. */
   readonly root: Caller;
   readonly scope: Scope;
   readonly watchStarts: WatchStarts;
-  /** They are sent before any other write, which would overtake them. */
+  /** The buffered puts. They are sent before any other write, which would otherwise overtake them. */
   heldWrites: HeldWrites | null = null;
   readonly #full: FullDatabase;
-  /** Renewals of leases have their own slots. Behind other calls, they would let a busy process seem dead. */
+  /** Lease renewals have their own slots. If they queued behind other calls, a busy process could lose its leases. */
   readonly #renewals: CallLimiter;
 
-  /** The caller of a namespace has a `parent`, and shares its parts. */
+  /** The caller of a namespace has a `parent`, whose sender, limiters and sessions it shares. */
   constructor(settings: Settings, parent?: Caller) {
     this.settings = settings;
     this.root = parent?.root ?? this;
@@ -74,7 +77,7 @@ export class Caller implements MemberLister {
     return this.sender.pauses.isClosed;
   }
 
-  /** A key as the store has it: with the prefix of the namespace, if there is one. */
+  /** Returns the key as stored, including the namespace prefix if there is one. */
   wholeKey(key: Uint8Array): Uint8Array {
     return key;
   }
@@ -83,7 +86,7 @@ export class Caller implements MemberLister {
     return range;
   }
 
-  /** Makes a comparison mean the same keys in the transactions of every client and namespace. */
+  /** Marks the comparison's key as a full key, so that no namespace adds its prefix to the key. */
   pin({ wire }: { readonly wire: Compare }): { readonly wire: Compare } {
     const pinned = { ...wire, hasWholeKey: true };
     return { wire: pinned };
@@ -121,10 +124,11 @@ export class Caller implements MemberLister {
   }
 
   /**
-   * Like `call`, but resolves to what `toResult` makes of the response.
+   * Like `call`, but resolves to `toResult(response)`.
    *
-   * Nearly every call ends with its first attempt, and waits for that in no async function. Each of those takes more memory
-   * than the call itself, and the garbage collector would copy it for thousands of calls.
+   * This is deliberately not an async function. Nearly every call succeeds at its first attempt. A suspended async
+   * function takes more memory than the call itself, and the garbage collector would copy that memory for thousands of
+   * calls in flight.
    */
   callFor<Request extends object, Response extends object, Result>(
     unary: UnaryCall<Request, Response>,
@@ -154,7 +158,10 @@ export class Caller implements MemberLister {
     }
   }
 
-  /** Encodes the request and queues a write, so `admit` must follow. Throws `invalid-argument`, `cancelled` or `request-too-large`. */
+  /**
+   * Encodes the request. A write also enters the queue that orders writes, so the caller must call `admit` next. Throws
+   * `invalid-argument`, `cancelled` or `request-too-large`.
+   */
   prepare<Request extends object, Response extends object>(
     unary: UnaryCall<Request, Response>,
     options: CallOptions,
@@ -171,8 +178,9 @@ export class Caller implements MemberLister {
   }
 
   /**
-   * Like `CallLimiter.acquire`. A write first waits for those before it, so that a hot key does not take all slots, then
-   * for the start of new watches of its keys, and at last for room in the window.
+   * Acquires a slot, like `CallLimiter.acquire`. A write waits in this order: for earlier writes to its keys (so that a
+   * hot key does not take all slots), for a slot, until no new watch of its keys can miss it, and for room in the write
+   * window.
    */
   admit(ticket: WriteTicket | null, limit: TimeLimit, signal: AbortSignal | undefined): Promise<void> | null {
     if (ticket === null) return this.limiter.acquire(limit, signal);
@@ -188,7 +196,7 @@ export class Caller implements MemberLister {
     });
   }
 
-  /** The end of a lease names no keys, but watches see their deletion. */
+  /** A revocation deletes keys without naming them, so it waits until no new watch of any key can miss the deletions. */
   #admitRevocation(call: PreparedCall): Promise<void> | null {
     const follow = (): Promise<void> | null =>
       this.watchStarts.before(null, call, call.signal)?.catch(this.#giveBackSlot) ?? null;
@@ -224,7 +232,7 @@ export class Caller implements MemberLister {
     throw error;
   };
 
-  /** Begins a call that has its slot, and ends it. */
+  /** Starts a call that already has its slot, and releases the slot when the call ends. */
   begin<Response extends object, Result>(
     call: PreparedCall<Response>,
     toResult: (response: Response) => Result,
@@ -254,7 +262,10 @@ export class Caller implements MemberLister {
     );
   }
 
-  /** Completes a call that has its slot, and ends it. `first` is its first attempt, or null if none was made. */
+  /**
+   * Retries a call that has its slot until it ends, then releases the slot. `first` is the first attempt, or null if none
+   * was made.
+   */
   async complete<Response extends object>(
     call: PreparedCall<Response>,
     first: EndedAttempt | Promise<EndedAttempt | null>,
@@ -271,7 +282,7 @@ export class Caller implements MemberLister {
     }
   }
 
-  /** Gives back the id, the ticket and the slot of a call. */
+  /** Releases a call's write id, its ticket in the write order, and its slot. */
   end({ writeId, ticket, path }: EndedCall, end: CallEnd = 'answered'): void {
     writeId?.release();
     if (ticket !== null) {
@@ -302,9 +313,9 @@ export class Caller implements MemberLister {
 }
 
 /**
- * Resolves when the program has the results of the calls that have ended. Each method in between passes a result on in a microtask,
- * and a tick that is queued by a microtask runs only when none is left. The client's clock would not do, because that of a
- * simulated process may have stopped.
+ * Resolves once the results of all finished calls have reached the application. Each wrapper method forwards a result in
+ * a microtask, and a `nextTick` queued from a microtask runs only after all microtasks. A timer of the client's clock
+ * would not work, because the clock of a simulated process may have stopped.
  */
 export async function passOnResults(): Promise<void> {
   await Promise.resolve();

@@ -2,8 +2,8 @@ import { NetworkConnection } from '../transport/network-connection.ts';
 import { type QuorateClientOptions, toSettings } from '../client-options.ts';
 
 /**
- * What a client with these options does without the option `connect`, for a `connect` that handles only some endpoints
- * itself. Throws `invalid-argument`.
+ * Returns the default `connect` function for these options. A custom `connect` can delegate to it for the endpoints that
+ * it does not handle itself. Throws `invalid-argument`.
  */
 export function networkConnector(
   options: QuorateClientOptions,

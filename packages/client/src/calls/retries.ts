@@ -12,8 +12,8 @@ import type { EndedAttempt, Sender } from './sender.ts';
 import { publishRetry } from '../diagnostics/request-events.ts';
 
 /**
- * etcd and earlier releases log nobody in without a majority. They still tell their state to whom they know by a certificate,
- * so these calls begin without a login.
+ * These calls first try without a login. etcd and earlier releases need a majority to log a user in, but even without a
+ * majority they report their state to a client that has a certificate.
  */
 const sameForAllUsers: ReadonlySet<string> = new Set([
   clusterService.methods.memberList.path,
@@ -23,15 +23,15 @@ const sameForAllUsers: ReadonlySet<string> = new Set([
   versionsService.methods.get.path,
 ]);
 
-/** Moves a write whose client session has expired into a new one, or throws. */
+/** Moves a write from an expired client session into a new session. Throws if that is not safe. */
 export type SessionRenewer = { renew(call: PreparedCall): Promise<void> };
 
 /**
- * Makes attempts until one succeeds. `first` is the first one if it was made already.
+ * Retries until an attempt succeeds or the call fails for good. `first` is the first attempt, if it was already made.
  *
- * It is always safe to retry a read, and a write in a client session, in which the cluster recognizes duplicates. Any
- * other write is retried only if it certainly had no effect: there was no connection to send it on, or the server
- * answered that it did not propose it.
+ * It is always safe to retry a read, and a write in a client session, which the cluster deduplicates. Any other write is
+ * retried only if it certainly had no effect: there was no connection to send it on, or the server answered that it did
+ * not propose the write.
  */
 export async function tryUntilDone<Response extends object>(
   sender: Sender,
@@ -59,10 +59,10 @@ export async function tryUntilDone<Response extends object>(
     const { error } = failure;
     if (error.outcome === 'unknown') call.uncertain = error;
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);
-    // A member that accepts only its own tokens and issues none is of no use, but the others may be.
+    // A member that accepts only its own tokens but refuses logins is unusable. Another member may still work.
     const loginRefusal = logins > 1 && failure.advice === 'log-in' ? route.health.loginRefusal : null;
     if (failure.advice === 'log-in' && route !== refuser) {
-      // A call that moves between members with different clocks needs a login at each, so only refusals in a row add up.
+      // Count only consecutive refusals by the same member: members with different clocks may each need their own login.
       logins = Math.min(logins, 1);
       refuser = route;
     }
@@ -79,7 +79,7 @@ export async function tryUntilDone<Response extends object>(
       continue;
     }
     if (failure.advice !== 'give-up' && route.connection.condition?.().trouble?.hasStopped === true) {
-      // The attempt did no I/O, so a program that retries without a pause would block its own event loop.
+      // The attempt did no I/O. Yield briefly, or a program that retries in a tight loop would starve its own event loop.
       await pauses.wait(1, call.signal);
       throw call.uncertain ?? error;
     }
@@ -94,7 +94,10 @@ export async function tryUntilDone<Response extends object>(
   }
 }
 
-/** `wasRefused`: a member has refused the call because of its user, or because it had none. */
+/**
+ * Makes one attempt, logging in first if needed. `wasRefused` is true if a member has already demanded a login for this
+ * call.
+ */
 export async function attemptWithLogin(
   sender: Sender,
   call: PreparedCall,
@@ -104,10 +107,10 @@ export async function attemptWithLogin(
 ): Promise<EndedAttempt> {
   const needsLogin = !sender.settings.login.isReady && (wasRefused || !sameForAllUsers.has(call.path));
   const refusal = needsLogin ? await logIn(sender, call.deadlineMs, call.signal) : null;
-  // The login may have shown that the member is silent.
+  // If the login has shown that this member is not answering, pick another.
   const isLeft = needsLogin && route.health.isLate;
   if (refusal === null) return sender.attempt(call, isLeft ? sender.pick(call.to) : route, tried);
-  // Nobody knows yet what an earlier attempt did.
+  // If an earlier attempt has an unknown outcome, report that instead of the login error.
   const failure = { ...refusal, error: call.uncertain ?? refusal.error };
   return { route, token: null, answer: null, failure };
 }

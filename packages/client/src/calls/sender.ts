@@ -21,7 +21,7 @@ import { WriteWindow } from './write-window.ts';
 import { start } from '../diagnostics/call-context.ts';
 import { EndpointTrail, traceEndpoint } from '../diagnostics/request-events.ts';
 
-/** How an attempt at an endpoint has ended, and the token that it had. */
+/** The result of one attempt at an endpoint, and the auth token that the attempt used. */
 export type EndedAttempt = { readonly route: Route; readonly token: string | null } & (
   | { readonly answer: UnaryAnswer; readonly failure: null }
   | { readonly answer: null; readonly failure: CallFailure }
@@ -32,7 +32,7 @@ const notConnected: UnaryResult = {
   failure: unsent({ reason: 'no connection in time', code: 'unavailable' }),
 };
 
-/** Makes single attempts, and reports their results to those who track the health of the endpoints and the leader. */
+/** Makes single attempts, and reports their results to the trackers of endpoint health and of the leader. */
 export class Sender implements LegSender {
   readonly settings: Settings;
   readonly endpoints: EndpointSet;
@@ -44,7 +44,7 @@ export class Sender implements LegSender {
   readonly repair: RouteRepair;
   readonly discovery: Discovery;
   readonly health: HealthTracker;
-  /** Null if hedging is off, or there can be no other connection. */
+  /** Null if hedging is off, or if there can never be a second connection to hedge on. */
   readonly hedger: Hedger | null;
   readonly #trail = new EndpointTrail();
 
@@ -71,7 +71,7 @@ export class Sender implements LegSender {
     return this.endpoints.pick(to === 'any' ? this.endpoints.next() : this.leader.route(), tried);
   }
 
-  /** Makes an attempt. If necessary it first waits for the earlier writes to its keys, and connects. */
+  /** Makes one attempt. If necessary, it first waits for earlier writes to the call's keys, and connects. */
   async attempt(call: PreparedCall, route: Route, tried = noRoutes): Promise<EndedAttempt> {
     const { order } = this;
     if (route.isRetired) route = this.pick(call.to, tried);
@@ -79,7 +79,7 @@ export class Sender implements LegSender {
       const { ticket } = call;
       const earlier = order.routeToFollow(ticket);
       const followed = this.endpoints.routes.find((each) => each === earlier) ?? route;
-      // A round of retries that came back to an endpoint would never reach its pause.
+      // Do not return to an endpoint that this round of retries has tried, or the round would never reach its backoff.
       if (!tried.has(followed) && call.maySend(order, followed)) {
         route = followed;
       } else {
@@ -87,7 +87,7 @@ export class Sender implements LegSender {
         route = this.pick(call.to, tried);
       }
     }
-    // For a call to one given endpoint, connect at once, although that may have failed just now: it may have started.
+    // A call to a specific endpoint reconnects at once, even right after a failure: the member may have started since.
     if (typeof call.to !== 'string' && !route.connection.isReady) route.connection.forgetFailure();
     return this.judge(call, await this.send(call, route));
   }
@@ -103,7 +103,9 @@ export class Sender implements LegSender {
     }
   }
 
-  /** Resolves to a failure if connecting takes too long. If it fails, the connection tells why when it is used. */
+  /**
+   * Resolves to a failure only if connecting times out. Other connection errors are reported when the connection is used.
+   */
   async connect(route: Route, waitMs: number, signal: AbortSignal | undefined): Promise<CallFailure | null> {
     if ((await route.connection.connect(waitMs, signal)) !== 'gave-up') return null;
     this.health.reportUnavailable(route);
@@ -113,8 +115,9 @@ export class Sender implements LegSender {
   }
 
   /**
-   * Sends a request, and copies of it to other members if this one is silent. Never throws, because the call would keep
-   * its slot. Rejects only if a connection has a fault, or if the request is for a timeline that the client has left.
+   * Sends a request, and hedges it to other members if the first member is slow to answer. Never throws synchronously,
+   * because the call would leak its slot. Rejects only on an unexpected error in a connection, or if the request belongs
+   * to a timeline that the client has left.
    */
   send(request: Sendable, route: Route): Promise<Delivery> {
     this.#trail.note(request, route);
@@ -151,8 +154,8 @@ export class Sender implements LegSender {
   #ask(request: Sendable, route: Route): Promise<UnaryResult> {
     const nowMs = this.settings.clock.nowMs();
     this.discovery.refreshIfDue(nowMs);
-    // In a long queue, a write that went on to another member after half of its time would only take a second index in the
-    // log. The hedger still finds a member that hangs.
+    // With a long queue of writes, give this attempt all the remaining time. Failing over after half of it would only add
+    // a duplicate to the log. The hedger still detects a hung member.
     const staysHere = this.window.isBusy && this.hedger !== null && request.kind !== 'read';
     return route.connection.unary(
       request.attempt(nowMs, staysHere ? 1 : this.endpoints.routes.length, this.order),
@@ -169,7 +172,7 @@ export class Sender implements LegSender {
     return this.#ask(request, route);
   }
 
-  /** Reports the result of an attempt, and translates a failure. */
+  /** Reports the result of an attempt to the health tracker, and translates a transport failure into a call failure. */
   judge(call: PreparedCall, { route, token, result, hasOpenCopy }: Delivery): EndedAttempt {
     if (result.ok) result = this.#checkCluster(call, route, result);
     if (result.ok) {
@@ -194,7 +197,7 @@ export class Sender implements LegSender {
     return failure === null ? answer : { ok: false, failure };
   }
 
-  /** Translates a failure, with what the connection knows of its member. See `judgeFailure`. */
+  /** Translates a transport failure, adding what the connection knows about its member. See `judgeFailure`. */
   explain(
     { connection, endpoint, health }: Route,
     failure: TransportFailure,
@@ -203,7 +206,7 @@ export class Sender implements LegSender {
   ): CallFailure {
     this.cluster.noteFailure(endpoint, failure);
     const known = { condition: connection.condition?.(), ...failure };
-    // The settings have worked, so this is a balancer without a member.
+    // The TLS settings have worked at this endpoint before, so it must be a load balancer with no member behind it.
     if (known.connectionCode === 'tls-mismatch' && health.hasWorked) known.connectionCode = 'unavailable';
     return judgeFailure(known, kind, endpoint.address, this.settings.responseMaxBytes, request);
   }

@@ -20,8 +20,8 @@ export type Leader = {
 };
 
 /**
- * Leadership of an election. As with `Lock`, a leader that was paused may not know yet that another one leads: pass
- * `fencingToken` to the resources that it changes, or `held` to writes.
+ * The leadership of an election. As with `Lock`, a leader that was paused may not know yet that it has been replaced. To
+ * prevent split brain, pass `fencingToken` to the external resources that the leader changes, and `held` to its writes.
  */
 export class Leadership implements AsyncDisposable {
   readonly #ownership: Ownership;
@@ -41,7 +41,10 @@ export class Leadership implements AsyncDisposable {
     return this.#ownership.fencingToken;
   }
 
-  /** True while this leadership lasts. Give it to a write as the option `held`, or to `transaction().if`. */
+  /**
+   * A condition that holds while this leadership lasts. Pass it to a write as the option `held`, or to
+   * `transaction().if`.
+   */
   get held(): Comparison {
     return this.#ownership.held;
   }
@@ -63,7 +66,7 @@ export class Leadership implements AsyncDisposable {
     await this.#ownership.giveUp(options);
   }
 
-  /** Resigns. If that fails, the client goes on trying while the lease lasts. */
+  /** Resigns. If that fails, the client keeps retrying while the lease lasts. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.resign().catch(() => undefined);
   }

@@ -26,8 +26,8 @@ export async function tryLock(
 }
 
 /**
- * A lock that this process holds. Nobody else holds it while its key exists. But a process that was paused may not know
- * yet that it has lost the lock: pass `fencingToken` to the resource that the lock protects, or `held` to writes.
+ * A lock that this process holds. No other process holds it while its key exists. But a process that was paused may not
+ * know yet that it has lost the lock: pass `fencingToken` to the resource that the lock protects, or `held` to writes.
  * See docs/guides/locks.md.
  */
 export class Lock implements AsyncDisposable {
@@ -44,12 +44,12 @@ export class Lock implements AsyncDisposable {
     return this.#ownership.key;
   }
 
-  /** A number that is greater for each new owner. A resource that has seen a greater one must refuse this owner. */
+  /** A number that increases with each owner. A resource that has seen a higher token must reject this owner's requests. */
   get fencingToken(): number {
     return this.#ownership.fencingToken;
   }
 
-  /** True while the lock is held. Give it to a write as the option `held`, or to `transaction().if`. */
+  /** A condition that is true while the lock is held. Pass it to a write as the option `held`, or to `transaction().if`. */
   get held(): Comparison {
     return this.#ownership.held;
   }
@@ -65,7 +65,7 @@ export class Lock implements AsyncDisposable {
     await this.#ownership.giveUp(options);
   }
 
-  /** Releases the lock. If that fails, the client goes on trying while the lease lasts. */
+  /** Releases the lock. If that fails, the client keeps retrying while the lease lasts. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release().catch(() => undefined);
   }

@@ -30,14 +30,20 @@ const openRegistrations = new WeakMap<Caller, Map<string, KeptRegistration[]>>()
  * A key that exists while this process lives. See docs/guides/service-discovery.md.
  */
 export type Registration = AsyncDisposable & {
-  /** Resolves when the key is in place for the first time. Rejects with `cancelled` if the registration ends before. */
+  /**
+   * Resolves when the key is first written, or when a later registration of this client replaces this one. Rejects with
+   * `cancelled` if the registration is closed before that.
+   */
   readonly ready: Promise<void>;
-  /** True while the key is this registration's, or that of another of this client with the same value, as far as this process knows. */
+  /**
+   * True while, as far as this process knows, the key belongs to this registration, or to another registration of this
+   * client with the same value.
+   */
   readonly isRegistered: boolean;
   /**
-   * Deletes the key, unless another process has taken it, or this client has another open registration with the same value.
-   * Close it before the client, or the key stays for `ttlSeconds`.
-   * Idempotent, and never rejects: in an outage the error goes to `onError`, and the key expires.
+   * Deletes the key, unless another process has taken it over, or this client has another open registration with the same
+   * value. Close the registration before the client, or the key stays for `ttlSeconds`. Idempotent, and never rejects: in
+   * an outage the error goes to `onError`, and the key expires.
    */
   close(): Promise<void>;
 };

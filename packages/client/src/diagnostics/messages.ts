@@ -1,10 +1,13 @@
 import { isError } from '@quorate/protocol/internal/realms';
 import { errorCodes, type Outcome, QuorateError, type QuorateErrorCode } from '../quorate-error.ts';
 
-/** What a subscriber learns of an error. The error itself may hold a value, in its message or in its cause. */
+/**
+ * The parts of an error that subscribers get. The error itself is withheld, because its message or cause may contain a
+ * stored value.
+ */
 export type TracedError = {
   readonly name: string;
-  /** Null if a function of the program has thrown the error, such as that of `values.update`. */
+  /** Null if the application's own callback threw the error, such as the function passed to `values.update`. */
   readonly code: QuorateErrorCode | null;
   readonly outcome: Outcome;
   readonly message: string;
@@ -16,13 +19,13 @@ export type TracedCall = {
   readonly method: string;
   /** Set before the event `error`. */
   error?: TracedError;
-  /** How often the function of `transact` or `values.update` has begun to run. Set at its first run. */
+  /** How many times the callback of `transact` or `values.update` has started. Set at its first run. */
   runs?: number;
   /** The option `label` of `transact`. */
   label?: string;
   /**
-   * The `host:port` that has answered the call's latest request, or at which it was tried last. It is set only while the event
-   * `start` has a subscriber, and neither for a write that goes to all voters nor by an embedded member's own client.
+   * The `host:port` that answered the call's latest request, or that was tried last. Set only while the event `start` has
+   * a subscriber. Never set for a write that goes to all voters, or by an embedded member's own client.
    */
   endpoint?: string;
 };
@@ -38,11 +41,14 @@ export type RetryMessage = {
   readonly pauseMs: number;
 };
 
-/** The message of the channels `quorate:hedge` and `quorate:endpoint`: a copy of a request, or the next request, goes elsewhere. */
+/**
+ * The message of the channels `quorate:hedge` (a copy of an overdue request goes to another member) and
+ * `quorate:endpoint` (a request for the leader uses another connection than the previous one did).
+ */
 export type EndpointMessage = {
   /** The calls that the request serves: several for a batch of puts, and none for background work. */
   readonly calls: readonly TracedCall[];
-  /** Both are `host:port`. They are the same if the address leads to several members. */
+  /** `from` and `to` are both `host:port`. They are equal if one address leads to several members, as with a proxy. */
   readonly from: string;
   readonly to: string;
 };
@@ -51,7 +57,10 @@ export type EndpointMessage = {
 export type BackgroundMessage = {
   /** Such as `job`, `lease` or `connection`. */
   readonly name: string;
-  /** Begins the work. A subscriber may replace it by a function that calls it in another context, and returns its result. */
+  /**
+   * Starts the work. A subscriber may replace `run` with a wrapper that calls the original in another async context and
+   * returns its result.
+   */
   run: () => unknown;
 };
 

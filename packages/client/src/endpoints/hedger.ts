@@ -25,26 +25,30 @@ export interface LegSender {
   explain(route: Route, failure: TransportFailure, kind: CallKind): CallFailure;
 }
 
-/** A proxy may give a copy on the same connection to another member. It may also be the same, so such copies are rare. */
+/**
+ * Behind a proxy, a copy on the same connection may reach another member. It may also reach the same member, so such
+ * copies wait a second and are limited in number.
+ */
 const sameRouteTicks = 1_000 / tickMs;
 const sameRouteLegsMax = 3;
 
 /**
- * Sends a copy of an overdue request to another member, which is called hedging.
+ * Sends a copy of an overdue request to another member, which is called hedging. The copies of a request form a `Race`,
+ * and each copy is a `Leg`.
  *
- * A member that is late may be unhealthy, or the whole cluster may be overloaded or without a leader. So only one of its overdue
- * requests is copied at a time, as a trial, and a budget limits the trials. If the copy is answered while the member
- * answers nothing, its silence is proven, and all its overdue requests are copied.
+ * A slow member may be unhealthy, but the whole cluster may also be overloaded or leaderless. So only one of the member's
+ * overdue requests is copied at a time, as a trial, and a budget limits the trials. If the copy is answered while the
+ * slow member still answers nothing, the member counts as silent, and all its overdue requests are copied.
  *
- * The cluster executes one copy of a write in a client session. It answers another with the same result, and refuses it
- * once the client has acknowledged that result, so a late copy cannot undo a later write.
+ * The cluster deduplicates the copies of a write in a client session. A duplicate gets the first result, or is refused
+ * once the client has acknowledged that result. So a late copy cannot undo a later write.
  */
 export class Hedger {
   readonly #sender: LegSender;
   readonly #limits = new HedgeLimits();
   readonly #legs = new LegList();
   #tick = 0;
-  /** The timer runs while there are legs, and for one tick longer. */
+  /** The timer runs while requests are in flight, and for one tick longer. */
   #cancelTimer: (() => void) | null = null;
   #isClosed = false;
 
@@ -52,7 +56,7 @@ export class Hedger {
     this.#sender = sender;
   }
 
-  /** Rejects only if a connection has a fault. */
+  /** Rejects only on an unexpected error in a connection. An ordinary failure is part of the `Delivery`. */
   send(request: Sendable, route: Route): Promise<Delivery> {
     return new Promise((resolve) => this.#start(new Race(request, resolve), route));
   }
@@ -106,7 +110,7 @@ export class Hedger {
       race.failedRoute = route;
       if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
       if (failure.advice === 'give-up') race.copiesLeft = 0;
-      // The writes behind a write depend on its next trial, so only the budget limits those.
+      // Allow this write another trial, because later writes are queued behind it. Only the budget limits these trials.
       else if (race.request.kind === 'session-write' && race.legs[0]?.route.health.trial === race)
         race.copiesLeft ||= 1;
       for (const { route: waiting } of race.legs) waiting.health.noteFailedCopy(race);
@@ -119,7 +123,8 @@ export class Hedger {
     if (start.hasSubscribers) traceEndpoint(race.request, route);
     race.resolve(new Delivery(route, token, result, hasOpenCopy));
     if (!isAnswer) return;
-    // A proxy without health checks gives every third call to a hung member, so copies that help there are free.
+    // Refund a copy that won on the same connection: a proxy without health checks keeps sending calls to a hung member,
+    // and those would drain the budget.
     for (const other of race.legs)
       if (other.route === route && other.sentTick < sentTick) this.#limits.refund();
     for (const { overdueTick, route: beaten } of race.legs) {
@@ -142,7 +147,7 @@ export class Hedger {
     if (this.#legs.oldest === null) this.#cancelTimer = null;
     else this.#setTimer();
     const latestTick = this.#tick - this.#limits.overdueTicks;
-    // All are marked first, so that no copy goes to a member that is known to be late.
+    // Mark all overdue requests before copying any, so that no copy goes to a member that is also late.
     const overdue: Leg[] = [];
     for (let leg = this.#legs.oldest; leg !== null && leg.sentTick <= latestTick; leg = leg.newer) {
       if (leg.overdueTick === null) this.#markOverdue(leg);
@@ -167,11 +172,14 @@ export class Hedger {
     if (race.isOver || race.copiesLeft === 0 || race.legs.at(-1) !== leg) return false;
     const { state, trial } = route.health;
     if (state === 'overdue' && trial !== null && (trial !== race || !this.#mayShareRoute(leg))) return false;
-    // A copy that is refused for its predecessor proves nothing, and uses up the budget that the predecessor needs.
+    // Do not try a write that waits for an earlier write. Its copy would be refused as out of order, which proves nothing
+    // and spends the budget that the earlier write needs.
     if (state === 'overdue' && race.request.ticket?.blocker) return false;
-    // Without the token, a member could take the copy for the request of another user.
+    // While the token is being replaced, a copy would go without it, and a member could attribute the copy to another
+    // user.
     if (!login.isReady && token !== login.token) return false;
-    // A password is costly to check, and clients that start together know nothing yet about the load that they cause.
+    // Hedge logins reluctantly: checking a password is expensive, and clients that start together have no latency samples
+    // yet.
     const isLogin = race.request.path === authService.methods.authenticate.path;
     return (
       !isLogin ||
@@ -184,7 +192,8 @@ export class Hedger {
 
   #mayShareRoute({ race, route, sentTick }: Leg): boolean {
     if (route.connection.spreadsCalls !== true || this.#tick - sentTick < sameRouteTicks) return false;
-    // The stream of operations stays at its member. etcd has none, but only reads are copied there.
+    // A write would use the same operation stream, and so reach the same member. Reads may be copied, because etcd has no
+    // such stream and gets them as separate calls.
     const isPinned = race.request.isOperation && race.request.kind !== 'read';
     return !isPinned && race.legs.length < sameRouteLegsMax;
   }
@@ -217,13 +226,13 @@ export class Hedger {
 
 const noLegs: readonly Leg[] = [];
 
-/** Whether a failure is worth more than what another copy may still answer. */
+/** Whether this failure should end the race now, instead of waiting for the other copies. */
 function decides({ error, advice }: CallFailure, { kind, path }: Sendable): boolean {
   if (advice !== 'give-up') return advice === 'log-in';
-  // The gets of a batch that a member does not know go on as single calls, which it does know.
+  // If a member does not support batched gets, end the race, so that the gets are retried as single calls.
   if (kind === 'read')
     return error.code !== 'unimplemented' || path === operationsService.methods.execute.path;
-  // Only the copy that was executed has an answer that is too large for the client session to keep.
+  // `answer-lost` comes from a duplicate. The copy that was executed may still deliver the full answer.
   if (error.code === 'answer-lost') return false;
   return error.outcome === 'none' && refusesAllAttempts.has(error.code);
 }

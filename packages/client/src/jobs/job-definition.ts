@@ -2,24 +2,25 @@ import { integer } from '../client-options.ts';
 import { DueTimes } from './due-times.ts';
 import { describeArgument, QuorateError } from '../quorate-error.ts';
 
-/** What decides when a job is due. The processes share it, and the one that scheduled the job last has the say. */
+/** The rules that decide when a job is due. All processes share the rules of the process that scheduled the job last. */
 export type JobRules = {
   /** The time zone of the expression, such as `Europe/Berlin`. Default `UTC`. */
   readonly timeZone?: string;
   /**
-   * What happens with due times that have passed because no process ran, the cluster could not be reached, or the run
-   * before took too long. `latest` makes up for them with one run, for the latest of them. `all` runs each of them, one
-   * after the other. Default `latest`.
+   * How to handle due times that were missed because no process was running, the cluster was unreachable, or the previous
+   * run took too long. `latest` runs only the latest missed time. `all` runs every missed time, one after the other.
+   * Default `latest`.
    */
   readonly missed?: 'latest' | 'all';
   /**
-   * How late a process may begin to claim a due time, in milliseconds. Later it is left out. Allow a second or more, because
-   * timers are never exact. An outage during the claim delays the run further. Default: without a limit.
+   * How long after a due time a process may still start to claim it, in milliseconds. After that, the due time is
+   * skipped. Allow a second or more, because timers are never exact. An outage during the claim delays the run further.
+   * Default: no limit.
    */
   readonly lateMaxMs?: number;
   /**
-   * How often the run of one due time may begin. It begins again only if the process of the run before has died, has
-   * lost the cluster or was closed. Default 1: never again.
+   * The most attempts for one due time. A run is attempted again only if its process died, lost contact with the cluster,
+   * or closed the job or client. Default 1: no second attempt.
    */
   readonly attemptsMax?: number;
 };

@@ -7,9 +7,12 @@ import { type NameList, OptionNames } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { Comparison } from './compare.ts';
 
-/** The option of the writes of a `Tx`, which every other write has too. */
+/** The option `held`, which all writes accept, including those of a `Tx`. */
 export type HeldOptions = {
-  /** The `held` of a lock, a leadership or a job's run. If that is lost, nothing is written, and the call rejects with `not-owner`. */
+  /**
+   * Fences the write with the `held` of a lock, a leadership or a job's run. If that ownership is lost, nothing is
+   * written, and the call rejects with `not-owner`.
+   */
   readonly held?: Comparison | undefined;
 };
 

@@ -4,7 +4,10 @@ import { recognizeAcrossCopies } from '@quorate/protocol/internal';
 import { decodeText } from '../bytes.ts';
 import { printAs, toPrintable } from './printing.ts';
 
-/** What `JSON.stringify` and its replacer get for an entry. `lease` is in decimal, because JSON has no bigint. */
+/**
+ * The JSON form of an entry, as `JSON.stringify` and its replacer see it. `lease` is a decimal string, because JSON has
+ * no bigint.
+ */
 export type KeyValueJson = {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -14,7 +17,7 @@ export type KeyValueJson = {
   readonly lease: string;
   /** The key as text, or null if it is not UTF-8. */
   readonly keyText: string | null;
-  /** The value likewise. */
+  /** The value as text, or null if it is not UTF-8. */
   readonly text: string | null;
 };
 
@@ -29,7 +32,10 @@ export class KeyValue {
     );
   }
 
-  /** Never empty. It shares the memory of the whole answer: copy it if you keep it for long. */
+  /**
+   * The key, which is never empty. It is a view into the buffer of the whole response, so copy it if you keep it for
+   * long.
+   */
   readonly key: Uint8Array;
   /** Empty if the read had `keysOnly`. Shares memory like `key`. */
   readonly value: Uint8Array;
@@ -37,7 +43,7 @@ export class KeyValue {
   readonly createRevision: number;
   /** The revision of the last change. */
   readonly modRevision: number;
-  /** The number of puts since the creation, which is 1. */
+  /** The number of puts since the key was created. A new key has version 1. */
   readonly version: number;
   /** The lease that the key is attached to, or 0n. */
   readonly lease: bigint;
@@ -52,12 +58,12 @@ export class KeyValue {
     this.lease = wire.lease;
   }
 
-  /** The same as `modRevision`, under the name that the results of writes and typed entries use. Pass it as `ifRevision`. */
+  /** An alias of `modRevision`, with the name that write results and typed entries use. Pass it as `ifRevision`. */
   get revision(): number {
     return this.modRevision;
   }
 
-  /** Programs can attach a property of their own with this name. Without a setter, that assignment would throw. */
+  /** Lets a program assign its own `revision` property to an entry. Without a setter, that assignment would throw. */
   set revision(value: number) {
     Object.defineProperty(this, 'revision', { value, writable: true, enumerable: true, configurable: true });
   }
@@ -77,7 +83,7 @@ export class KeyValue {
     return JSON.parse(this.text());
   }
 
-  /** For `JSON.stringify`. Key and value stay bytes, because the replacers of programs encode them. */
+  /** For `JSON.stringify`. Key and value stay bytes, because a program's replacer may encode them. */
   toJSON(): KeyValueJson {
     const { key, value, createRevision, modRevision, version } = this;
     const [keyText, text] = [isUtf8(key) ? this.keyText() : null, isUtf8(value) ? this.text() : null];

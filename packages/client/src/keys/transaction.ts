@@ -76,11 +76,12 @@ export class Transaction {
   }
 
   /**
-   * Runs the transaction. If it only reads, it is retried like any read. Otherwise it is a write, and rejects with
+   * Runs the transaction. A read-only transaction is retried like any read. Any other is a write, and rejects with
    * `unknown-outcome` if no answer comes. Also rejects with `too-many-operations` and `duplicate-key`.
    *
-   * If `held` is lost, it runs neither list, and rejects with `not-owner`. With `held` and conditions, each limit of 128 is 127.
-   * A `held` that was also given to `if` counts only as that condition.
+   * If the ownership behind `held` is lost, neither `then` nor `else` runs, and the call rejects with `not-owner`. When
+   * `held` is combined with conditions, the limits drop from 128 to 127. If the same `held` was also passed to `if`, it
+   * acts only as an ordinary condition.
    */
   async commit(options: WriteOptions = {}): Promise<TransactionResult> {
     writeOptions.check('commit', options, arguments[1]);

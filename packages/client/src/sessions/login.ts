@@ -8,7 +8,8 @@ export type UserOptions = {
   readonly name: string;
   /**
    * The password, or a function that returns it. The function is called for each login, so the password can change while
-   * the client runs. If it fails, or takes longer than the client's `timeoutMs`, calls try again until their time ends.
+   * the client runs. If the function fails, or takes longer than the client's `timeoutMs`, calls retry until they time
+   * out.
    */
   readonly password: string | (() => string | Promise<string>);
 };

@@ -1,9 +1,9 @@
 import type { OperationMethod, SessionStamp } from '@quorate/protocol';
 import type { TransportFailure } from './transport-failure.ts';
 
-/** Says who makes the calls. A connection sends the token as the metadata `token` with each of them. */
+/** Identifies the caller. A connection sends the token with each call, as the metadata `token`. */
 export interface Credentials {
-  /** The present token. Null if nobody has logged in. */
+  /** The current auth token. Null if the client has not logged in. */
   readonly token: string | null;
   /** The cluster that the calls are for, or 0n for any. It is sent as the metadata `quorate-cluster`, in hexadecimal. */
   readonly clusterId?: bigint;
@@ -26,13 +26,18 @@ export type UnaryAttempt = {
   readonly signal: AbortSignal | undefined;
   /** The id of a write in the client session, or null. */
   readonly session: SessionStamp | null;
-  /** The method by which the request can travel with others in a message, or null. */
+  /**
+   * The operation type with which the request can share a message with other requests. Null if it needs a separate call.
+   */
   readonly operation: OperationMethod | null;
-  /** Whether it is for the member at this endpoint, whichever cluster that has. Default false. */
+  /**
+   * Whether the request is meant for the member at this endpoint, whichever cluster that member belongs to. Default
+   * false.
+   */
   readonly isForAnyCluster?: boolean;
 };
 
-/** An attempt whose request can travel with others. */
+/** An attempt whose request can share a message with other requests. */
 export type OperationAttempt = UnaryAttempt & { readonly operation: OperationMethod };
 
 /** The metadata that carries the id of a write in the client session (`quorate/v1/sessions.proto`). */
@@ -56,10 +61,13 @@ export type UnaryResult = UnaryAnswer | { readonly ok: false; readonly failure: 
  */
 export type ConnectResult = 'ready' | 'failed' | 'gave-up';
 
-/** A stream of messages in both directions. If one side does not read, the other side has to wait. */
+/** A bidirectional stream of messages, with backpressure: if one side does not read, the other side has to wait. */
 export type MessageStream = {
   send(body: Uint8Array): void;
-  /** Null if the stream takes a message now, which is the default. Otherwise wait for this before the next one. */
+  /**
+   * Returns null if the stream can take a message now, and otherwise a promise to await first. If this method is absent,
+   * there is always room.
+   */
   room?(): Promise<void> | null;
   /** Tells the server that no more messages follow. */
   end(): void;
@@ -85,11 +93,11 @@ export function failedStream(failure: TransportFailure): MessageStream {
   };
 }
 
-/** What a connection knows about a member beyond its answers. Only one to a member in the same process does. */
+/** What a connection knows about its member's state. Only a connection to a member in the same process has this. */
 export type MemberCondition = {
-  /** Stands for the endpoint in messages, such as `member a`. */
+  /** The name to use for the endpoint in error messages, such as `member a`. */
   readonly member: string;
-  /** Why the member cannot serve: words that follow `member`, and advice. Null if nothing is known to be wrong. */
+  /** Why the member cannot serve. `cause` completes a sentence that starts with `member`. Null if no problem is known. */
   readonly trouble: {
     readonly cause: string;
     readonly hint: string;
@@ -102,21 +110,24 @@ export type MemberCondition = {
 export interface Connection {
   /** True if the connection is open, as far as this process knows. */
   readonly isReady: boolean;
-  /** Whether `unary` can send a PUT_MANY now, which is an operation and no call. Default false. */
+  /**
+   * Whether `unary` can send a PUT_MANY now. That needs the operation stream, because no unary call exists for it.
+   * Default false.
+   */
   readonly takesPutMany?: boolean;
   /** Whether the client may open further connections to the endpoint, and close this one if it is useless. Default false. */
   readonly isReplaceable?: boolean;
   /** Whether each call and stream may reach another member, as behind an HTTP/2 proxy. Default false. */
   readonly spreadsCalls?: boolean;
-  /** What is known of the member without asking it. Only a connection within the process knows anything. */
+  /** The member's state, without a request. Only a connection to a member in the same process implements this. */
   condition?(): MemberCondition;
-  /** Connects if necessary, and waits for that for at most `timeoutMs`. */
+  /** Connects if necessary, and waits at most `timeoutMs` for the connection. */
   connect(timeoutMs: number, signal: AbortSignal | undefined): Promise<ConnectResult>;
   /** Allows the next `connect` to make an attempt at once, even if the last attempt has just failed. */
   forgetFailure(): void;
-  /** Sends one request and waits for its answer, until the time limit, an aborted signal or `close` ends that. */
+  /** Sends one request and waits for its answer. A timeout, an aborted signal or `close` ends the wait. */
   unary(attempt: UnaryAttempt): Promise<UnaryResult>;
-  /** Opens a stream. With `requireLeader`, a member ends the stream when it has known no leader for a while. */
+  /** Opens a stream. With `requireLeader`, the member ends the stream after it has been without a leader for a while. */
   openStream(path: string, requireLeader: boolean): MessageStream;
   /** Closes the connection for good. Calls in flight fail. */
   close(): void;

@@ -23,8 +23,8 @@ const pattern = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(\[[0-9a-f:.]+\]|[^\s/:@[\]?#]+):
 const socketPattern = /^unix(s?):(?:\/\/|(?=\/[^/]))(.+)$/;
 
 /**
- * Parses `host:port`, `http://host:port`, `https://host:port`, `unix://FILE`, or `unixs://FILE` for a Unix socket with TLS.
- * `isSecure` says what to do without a scheme. Throws `invalid-argument`.
+ * Parses `host:port`, `http://host:port`, `https://host:port`, `unix://FILE`, or `unixs://FILE` for a Unix socket with
+ * TLS. `isSecure` says whether an endpoint without a scheme uses TLS. Throws `invalid-argument`.
  */
 export function parseEndpoint(text: string, isSecure = false): Endpoint {
   const [, secure, path] = socketPattern.exec(text.trim()) ?? [];

@@ -6,8 +6,8 @@ import { askInOwnCall } from './own-operations.ts';
 import { noOptions } from '../options/option-names.ts';
 
 /**
- * The requests of a connection that travel together. The member knows their user by the token with which their stream is
- * opened, so there is another stream after a login. The same holds for the timeline that they are for.
+ * Multiplexes a connection's requests over one stream. The member takes the user and the timeline from the metadata that
+ * opened the stream, so a new stream is opened after a login or a change of timeline.
  */
 export class Operations {
   static {
@@ -25,7 +25,9 @@ export class Operations {
     this.#stream = new OperationStream(connection, null);
   }
 
-  /** Sends a request with others if it can travel with them and the server takes that, and alone otherwise. */
+  /**
+   * Sends a request on the shared stream if both the request and the server allow that, and otherwise as a separate call.
+   */
   ask(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
     if (!isOperation(attempt) || !this.#mayTravel(attempt))
       return askInOwnCall(this.#connection, attempt, token);

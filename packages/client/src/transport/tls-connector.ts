@@ -29,21 +29,21 @@ export type PemSource =
 type Part = { readonly pem: string | Uint8Array; readonly passphrase?: string | undefined };
 
 /**
- * How connections by TLS know the members, and how members know the client. Certificates and keys are PEM: either the
- * text itself, or the path of a file. Files are read again for each new connection, so that renewed certificates need no
- * restart. If they cannot be read then, the last contents that could be used stay in use.
+ * How the client verifies members over TLS, and how it authenticates itself to them. Certificates and keys are PEM:
+ * either the text itself, or the path of a file. Files are read again for each new connection, so that renewed
+ * certificates need no restart. If that read fails, the client keeps using the last valid contents.
  *
  * A client takes `TlsOptions<PemSource>`, which also allows a `Buffer` and an array.
  */
 export type TlsOptions<Source extends PemSource = string> = {
   /** The CAs whose certificates are accepted. Default: those that Node.js knows. */
   readonly ca?: Source;
-  /** The certificate of the client, if the members want one. It needs `key`. */
+  /** The client's certificate, for members that require mutual TLS. It needs `key`. */
   readonly cert?: Source;
   readonly key?: Source;
-  /** The name in the certificates of members. Default: the host of the endpoint. */
+  /** The name to expect in the members' certificates. Default: the host of the endpoint. */
   readonly serverName?: string;
-  /** Accept every certificate. Whoever can redirect the connection can then read and change everything. */
+  /** Accept every certificate. This is insecure: a man in the middle can then read and change all traffic. */
   readonly skipVerification?: boolean;
 };
 

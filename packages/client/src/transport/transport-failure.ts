@@ -9,7 +9,7 @@ export type TransportFailure = {
   readonly grpcCode: number;
   /** The gRPC status message. */
   readonly details: string;
-  /** True if the server sent the status. It is false if a proxy answered, or the client found out how the call ended. */
+  /** True if the server sent the status. False if the status came from a proxy, or from the client itself. */
   readonly isStated: boolean;
   /** The value of the server's trailer `quorate-outcome`, or null. */
   readonly statedOutcome: Outcome | null;

@@ -12,44 +12,51 @@ import { Mirror, type Step } from './mirror.ts';
 
 /** A live value or map at one moment. */
 export type LiveState<Current> = {
-  /** The value, which is undefined if the key does not exist; or the Map, which is changed in place. */
+  /** For `live`, the value, or undefined if the key does not exist. For `liveMap`, the Map, which is updated in place. */
   readonly current: Current;
-  /** The revision of the store at which `current` was right. It goes back if the cluster is restored. */
+  /** The store revision that `current` reflects. It goes back if the cluster is restored. */
   readonly revision: number;
-  /** False while `current` may be stale, because the cluster does not answer or refuses; also after `close`. */
+  /** False while `current` may be stale: the cluster is not answering or refuses the requests, or `close` was called. */
   readonly isInTouch: boolean;
-  /** Why it is out of touch, or null. */
+  /** The reason why `isInTouch` is false, or null. */
   readonly outage: QuorateError | null;
-  /** An `invalid-value` for each key whose stored value is not valid. `current` keeps its last good value, if any. */
+  /**
+   * An `invalid-value` error for each key whose stored value is invalid. `current` keeps that key's last valid value, if
+   * any.
+   */
   readonly errors: readonly QuorateError[];
 };
 
-/** One round of a loop over a live value or map. */
+/** What one round (iteration) of a loop over a live value or map receives. */
 export type LiveUpdate<Current> = LiveState<Current> & {
   /**
-   * The state of this round. In a slow loop it is older than `live.current`, and may list work that is done. Loop over
-   * `live.latest()` to skip old states, and act only on the keys in `changed`.
+   * The state as of this round. In a slow loop it is older than `live.current`, so it may list work that is already done.
+   * Loop over `live.latest()` to skip old states, and act only on the keys in `changed`.
    */
   readonly current: Current;
-  /** The keys that were put or deleted since the round before: in the first round all, and none if only `isInTouch` changed. */
+  /**
+   * The keys that were put or deleted since the previous round. The first round lists all keys. Empty if only `isInTouch`
+   * has changed.
+   */
   readonly changed: readonly string[];
 };
 
 /**
- * A value or a map that follows the store through failovers, compactions and restores, until it or its client is closed.
- * The changes of a transaction appear together. Read `current` whenever you need it, or loop over `latest()` with `for await`.
+ * A local copy of a value or a map that stays in sync with the store through failovers, compactions and restores, until
+ * it or its client is closed. The changes of a transaction appear together. Read `current` whenever you need it, or loop
+ * over `latest()` with `for await`.
  *
- * A loop over the object itself replays every state, however old it is by then.
- * It gets the present state, then the state after each revision that changes it, and a round whenever `isInTouch`
- * changes. If it falls 4 MiB behind, or the history is compacted or restored, one round has all that has changed
- * meanwhile. Each loop has a Map of its own, which stays as it is during a round. Loops end without an error at `close`.
+ * A loop over the object itself replays every state, even an outdated one. The loop gets the current state, then the
+ * state after each revision that changes it, and a round whenever `isInTouch` changes. If the loop falls 4 MiB behind, or
+ * the history is compacted or restored, the missed changes are coalesced into one round. Each loop has its own Map, which
+ * does not change during a round. `close` ends all loops without an error.
  */
 export type Live<Current> = LiveState<Current> &
   AsyncIterable<LiveUpdate<Current>> &
   AsyncDisposable & {
     /**
-     * A loop whose every round begins with the present state. What changes during a round comes together in the next one. Use it
-     * whenever the loop awaits something: `for await (const { current, changed } of live.latest())`.
+     * Iterates so that every round starts with the current state. Changes during a round are coalesced into the next
+     * round. Use it whenever the loop's body awaits something: `for await (const { current, changed } of live.latest())`.
      */
     latest(): AsyncIterableIterator<LiveUpdate<Current>>;
     /**
@@ -57,7 +64,7 @@ export type Live<Current> = LiveState<Current> &
      * `timeoutMs`, with `cancelled`, and with `client-closed` after `close`.
      */
     waitForRevision(revision: number, options?: CallOptions): Promise<void>;
-    /** Stops following, and ends the loops. Leaving a loop does not. Idempotent. */
+    /** Stops syncing, and ends all loops. Merely leaving a loop does not stop the syncing. Idempotent. */
     close(): Promise<void>;
   };
 

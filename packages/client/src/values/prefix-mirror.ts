@@ -18,11 +18,14 @@ import type { Decoded } from './schema.ts';
 import { inBackground } from '../diagnostics/call-context.ts';
 
 export type LiveOptions = {
-  /** After so many milliseconds without a word from the cluster, `isInTouch` is false. Default 5,000; at least 100. */
+  /**
+   * `isInTouch` becomes false after this many milliseconds without a response from the cluster. Default 5,000; at least
+   * 100.
+   */
   readonly silenceMs?: number;
-  /** The time limit of each read, in milliseconds. Default: the client's `timeoutMs`. */
+  /** The timeout of each read, in milliseconds. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number;
-  /** Cancels the first read. Later it acts like `close`. */
+  /** Aborting it cancels the initial read. After that read, aborting it acts like `close`. */
   readonly signal?: AbortSignal | undefined;
 };
 

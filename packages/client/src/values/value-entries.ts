@@ -7,7 +7,7 @@ import type { QuorateError } from '../quorate-error.ts';
 import { nameAfter } from './key-names.ts';
 import { type JsonCodec, valueOf } from './schema.ts';
 
-/** A value with its key, which is without the prefix, and the revision of its last change. */
+/** A value, its key without the view's prefix, and the revision of its last change. */
 export type ValueEntry<Value> = { readonly key: string; readonly value: Value; readonly revision: number };
 
 /** Decodes the entries of a view's list, and leaves out the keys of locks. */

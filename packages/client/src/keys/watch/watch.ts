@@ -24,29 +24,31 @@ export type WatchOptions = {
   readonly only?: 'puts' | 'deletions';
   /** Let the server report progress from time to time, as batches without events. Default false. */
   readonly progress?: boolean;
-  /** How long the watch may be without a member that serves it, in milliseconds. Default: without a limit. */
+  /** How long the watch may go without a member that serves it before it fails, in milliseconds. Default: no limit. */
   readonly patienceMs?: number;
   /** Ends the watch with `cancelled` when aborted. */
   readonly signal?: AbortSignal | undefined;
 };
 
 /**
- * Delivers every change in a range of keys exactly once, in the order of revisions.
+ * Delivers every change in a range of keys exactly once, in revision order.
  *
- * Iterate either over the watch, for single events, or over `batches()`, for all events of a revision together. The
- * watch starts when it is opened, and keeps its events until the iteration begins. It sees every later write of its own client,
- * and after `ready` those of all others. It ends with the iteration, with `close`, or with the client. If the connection breaks, or the
- * member fails or loses its leader, the watch continues at another endpoint after the last event. The watches of a client
- * share a few streams. A slow consumer delays no other: its watch pauses when 4 MiB wait for it, and continues later.
+ * Iterate either over the watch, for single events, or over `batches()`, for all events of a revision together. The watch
+ * starts when it is opened, and buffers events until the iteration begins. It sees every later write of its own client,
+ * and after `ready` every later write of any client. It ends when you leave the loop, call `close`, or close the client.
  *
- * If no member can be reached because of the settings for TLS, the watch fails, unless it was served before.
+ * If the connection breaks, or the member fails or loses its leader, the watch resumes at another endpoint after the last
+ * event. The watches of a client share a few streams. Backpressure is per watch: a watch pauses while 4 MiB of its events
+ * are unread, so a slow consumer does not delay other watches.
  *
- * The watch fails with `compacted` if the next changes have been compacted. `compactedRevision` of the error is then
- * the oldest revision at which a new watch can start. A member that has not applied a compaction yet still delivers
- * the changes before it. A watch on keys that do not change keeps up with the store's revision while it is connected.
+ * If the TLS settings prevent connecting to any member, the watch fails, unless a member has served it before.
  *
- * The watch fails with `cluster-restored` if the cluster has another id or history id than before, or its revision went
- * back. Read the keys again then, and start a new watch.
+ * The watch fails with `compacted` if the next changes have been compacted. The error's `compactedRevision` is then the
+ * oldest revision at which a new watch can start. A member that has not applied a compaction yet still delivers the older
+ * changes. While it is connected, a watch on unchanged keys keeps up with the store's revision.
+ *
+ * The watch fails with `cluster-restored` if the cluster id or history id has changed, or the revision has gone back. In
+ * that case, read the keys again and start a new watch.
  */
 export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   static {
@@ -101,9 +103,9 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   }
 
   /**
-   * Resolves when a member serves the watch. No write that begins afterwards is missed, whoever makes it at whichever member.
-   * It waits through outages, up to `patienceMs`. Rejects with the error of a watch that fails before, and with `cancelled` if it
-   * is closed before.
+   * Resolves when a member serves the watch. The watch then sees every write that starts later, from any client and at
+   * any member. Waits through outages, up to `patienceMs`. Rejects with the watch's error if the watch fails first, and
+   * with `cancelled` if it is closed first.
    */
   get ready(): Promise<void> {
     if (this.#ready === null) {
@@ -136,8 +138,8 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   }
 
   /**
-   * Lets the iteration end without the error `client-closed` when the client is closed. It has no effect if the client is
-   * closed already, so that a loop that opens one watch after another still ends.
+   * Makes the iteration end normally, instead of throwing `client-closed`, when the client is closed. Has no effect if
+   * the client is already closed, so that a loop that keeps opening new watches still gets the error and ends.
    */
   endWithClient(): this {
     this.#endsWithClient ||= !this.#caller.isClosed;
