@@ -1,5 +1,5 @@
 import type { PemSource, TlsOptions, UserOptions } from '@quorate/client';
-// Through the server's entry point, the package would carry the declarations of the whole server.
+// Importing from the server's entry point would pull the type declarations of the whole server into this package.
 import type { Logger } from '@quorate/replica';
 
 /** A logger whose methods take the message first, such as `console`. */
@@ -12,24 +12,27 @@ export type OpenMemberOptions = {
   /** The directory for all of the member's data. Created if it does not exist. */
   readonly dataDir: string;
   /**
-   * Lets all processes of this machine open the same `dataDir`. One of them, the host, runs the member, and the others reach it
-   * through a socket in that directory. When the host ends, another process takes over, and calls wait for that. The host's
-   * options count, but `name` and `members` must be the same in all. Default false: a second process is refused.
+   * Lets all processes of this machine open the same `dataDir`. One process, the host, runs the member, and the other
+   * processes reach it through a socket in that directory. When the host exits, another process takes over, and calls
+   * wait for the takeover. The host's options apply, but `name` and `members` must be the same in all processes. Default
+   * false: a second process is refused.
    */
   readonly shared?: boolean;
   /** The member's name, which cannot change later. Default: the only name in `members`, else `default`. */
   readonly name?: string;
   /**
-   * The `host:port` of every member of the cluster, by name, including this member, which listens there. Without it,
-   * the member is alone and does not listen: a durable store for this process, which can later become a cluster.
+   * The peer address (`host:port`) of every member of the cluster, by name. It includes this member, which listens at its
+   * own address. Without this option, the member runs alone and does not listen for peers: a durable store for this
+   * process, which can later grow into a cluster.
    *
-   * The members talk by TLS with `clusterSecret`, or if `settings` has `peer-cert-file` or `peer-auto-tls`. Otherwise an address that other
-   * hosts can reach gives a process warning, unless `settings` has `allow-plaintext`.
+   * The members use TLS if `clusterSecret` is given, or if `settings` has `peer-cert-file` or `peer-auto-tls`. Without
+   * TLS, an address that other hosts can reach causes a process warning, unless `settings` has `allow-plaintext`.
    */
   readonly members?: Readonly<Record<string, string>>;
   /**
-   * The path or the content of the file from `quorate secret create`. The members then talk by mutual TLS, and join and
-   * return by themselves. `name` defaults to this host's entry in `members`. With a path, a rotation needs no restart.
+   * The path or the content of the file from `quorate secret create`. The members then use mutual TLS, and join and
+   * rejoin the cluster automatically. `name` defaults to this host's entry in `members`. If you give a path, rotating the
+   * secret needs no restart.
    */
   readonly clusterSecret?: string | Uint8Array;
   /** True if this member was added to a running cluster by `client.addMember`. Harmless at later starts. Default false. */
@@ -48,43 +51,48 @@ export type OpenMemberOptions = {
   /** How long members wait for a heartbeat before they start an election, in milliseconds. Default 1,000. */
   readonly electionTimeoutMs?: number;
   /**
-   * Lets members replace a silent leader after as little as this many milliseconds, where its heartbeats have been steady.
-   * Set it, to 400 for example, only if your program never blocks its event loop for that long. Default: members wait all
-   * of `electionTimeoutMs`.
+   * Lets members replace a silent leader after as little as this many milliseconds, if its heartbeats have been steady.
+   * Set it, to 400 for example, only if your program never blocks its event loop for that long. Default: members wait the
+   * full `electionTimeoutMs`.
    */
   readonly electionTimeoutMinMs?: number;
   /** A leader hands over to a healthy member with a higher priority: a whole number from -1,000 to 1,000. Default 0. */
   readonly leaderPriority?: number;
   /**
-   * The memory for requests, answers, queues and caches, in bytes, from 64 MiB. The keys take memory besides. Default: a
-   * quarter of what the container or the machine has beyond 320 MiB, and at most 1 GiB.
+   * The memory for requests, answers, queues and caches, in bytes; at least 64 MiB. The keys need additional memory.
+   * Default: a quarter of the container's or machine's memory beyond 320 MiB, and at most 1 GiB.
    */
   readonly memoryBudgetBytes?: number;
-  /** `logger` is warned of a request that takes more milliseconds, with the time of each stage. 0 turns that off. Default 100. */
+  /**
+   * A request that takes longer than this many milliseconds is logged as a warning, with the time of each stage. 0 turns
+   * that off. Default 100.
+   */
   readonly slowRequestThresholdMs?: number;
   /**
-   * Backs up every change within seconds, to `file:///FOLDER` or `s3://BUCKET/PREFIX`. Give all members the same. `settings`
-   * takes the other options, such as `backup-key-file`. Default: there is no continuous backup.
+   * Backs up every change within seconds, to `file:///FOLDER` or `s3://BUCKET/PREFIX`. Give all members the same URL.
+   * Further backup options, such as `backup-key-file`, go into `settings`. Default: there is no continuous backup.
    */
   readonly backupUrl?: string | URL;
   /**
-   * True to begin with an empty store although `backupUrl` or `settings['backup-dir']` has a backup of this cluster. Otherwise such
-   * a start fails with the code `backup-exists`. Set it for one start only. It never deletes data. Default false.
+   * True to start with an empty store although `backupUrl` or `settings['backup-dir']` has a backup of this cluster, or
+   * although a restore into `dataDir` did not finish. Otherwise such a start fails with the code `backup-exists`. Set it
+   * for one start only. It deletes the files of an unfinished restore, and nothing else. Default false.
    */
   readonly startEmpty?: boolean;
-  /** The user for whom `client` makes its calls, if the cluster wants logins. */
+  /** The user that `client` logs in as, if authentication is on. */
   readonly user?: UserOptions;
   /**
-   * How `client` connects to the `https` client URLs of the other members, which it does only for one-round-trip writes.
-   * Default: it uses `clusterSecret`, or else trusts the CAs that Node.js knows, and has no certificate.
+   * The TLS settings with which `client` connects to the `https` client URLs of other members. It connects to them only
+   * for one-round-trip writes. Default: use `clusterSecret` if given; otherwise trust Node.js's default CAs, and present
+   * no client certificate.
    */
   readonly clientTls?: TlsOptions<PemSource>;
   /** Other options of `quorate serve` by name, such as `{ 'snapshot-count': 5_000 }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /**
-   * Receives the member's log messages. A logger of pino gets fields and a message, and has its own level. Any other, such
-   * as `console`, gets lines of text from the level `info` on. `settings['log-level']` sets the lowest level for both.
-   * Default: messages are dropped, but failures of the continuous backup give process warnings.
+   * Receives the member's log messages. A pino logger gets fields and a message, and applies its own level. Any other
+   * logger, such as `console`, gets lines of text at level `info` and above. `settings['log-level']` sets the lowest
+   * level for both kinds. Default: messages are dropped, but failures of the continuous backup cause process warnings.
    */
   readonly logger?: Logger | TextLogger;
   /** Cancels `openMember` when aborted. Has no effect after it has resolved. */
@@ -94,8 +102,8 @@ export type OpenMemberOptions = {
 /** The backup that `restoreMember` restores. */
 export type RestoreOptions = {
   /**
-   * A file from `member.saveBackup`, `settings['backup-dir']` or `quorate snapshot save`, or a snapshot of etcd 3.4 to 3.7.
-   * A folder stands for its newest `*.snapshot`. Warnings about a file of etcd go to `process.emitWarning`.
+   * A file from `member.saveBackup`, `settings['backup-dir']` or `quorate snapshot save`, or a snapshot of etcd 3.4 to
+   * 3.7. For a folder, its newest `*.snapshot` is used. Warnings about an etcd snapshot go to `process.emitWarning`.
    */
   readonly file: string;
   /**
@@ -106,8 +114,9 @@ export type RestoreOptions = {
 };
 
 /**
- * A moment of a continuous backup, for `restoreMemberAt`. Without `at`, `revision` or `index` it is the newest one. The member's
- * `settings` have the key and the access to S3, such as `backup-key-file`.
+ * The point in time that `restoreMemberAt` restores from a continuous backup. Without `at`, `revision` or `index`, it is
+ * the latest point. The encryption key and the S3 credentials come from the member's `settings`, such as
+ * `backup-key-file`.
  */
 export type BackupMoment = {
   /** The `backupUrl` of the old cluster. */
@@ -127,15 +136,18 @@ export type BackupMoment = {
 
 /** A `BackupMoment` whose time may be text. */
 export type WantedMoment = Omit<BackupMoment, 'at'> & {
-  /** Text is read as the command reads it, such as `'2026-12-26 14:05'` or `'10m ago'`. */
+  /** A string is parsed as on the command line, such as `'2026-12-26 14:05'` or `'10m ago'`. */
   readonly at?: Date | string;
 };
 
 /** What `restoreMemberAt` has taken from a continuous backup. */
 export type RestoredMoment = {
   readonly revision: number;
-  /** When the old cluster recorded this state, or the last one before it. */
+  /** When the old cluster recorded this state, or else the closest earlier state that has a timestamp. */
   readonly time: Date;
-  /** Names the moment exactly, for a restore of further members. They need none: they can join with an empty `dataDir`. */
+  /**
+   * Identifies the restored point exactly, so that you can restore further members to it. That is optional: they can also
+   * join with an empty `dataDir`.
+   */
   readonly sameMoment: BackupMoment;
 };
