@@ -30,7 +30,7 @@ const noRoomForRead = (): ApiError => replicaFailure('overloaded');
 const getsRpc = { path: range.rpc.path, request: GetManyRequest };
 const putsRpc = { path: put.rpc.path, request: PutManyRequest };
 
-/** Unpacks one message of operations, and lets each enter the pipeline as a call of etcd's KV service. */
+/** Unpacks one message of operations, and runs each operation through the pipeline like a call of etcd's KV service. */
 export class OperationExecutor {
   readonly #parts: BatchParts;
   readonly #stream: StreamContext;
@@ -116,7 +116,7 @@ export class OperationExecutor {
     throw new ApiError('unimplemented', `there is no method ${String(method)} for operations`, 'none');
   }
 
-  /** Reads one after the other, each when there is room for its result. */
+  /** Executes the reads one at a time. Each waits for room in the result queue, which provides backpressure. */
   async #readAll(): Promise<void> {
     const context = this.#context(null);
     for (const read of [...this.#serializable, ...this.#linearizable]) {
@@ -133,7 +133,7 @@ export class OperationExecutor {
     }
   }
 
-  /** Throws `invalid-argument` if the sequence number of the write makes no sense. */
+  /** Creates the context of an operation. Throws `invalid-argument` if the write has an invalid sequence number. */
   #context(write: Operation | null): CallContext {
     const context = this.#stream.operation(this.#message.timeoutMs || null, this.#startedMs);
     context.batch = this.#shared;

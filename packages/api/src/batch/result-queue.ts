@@ -5,11 +5,11 @@ import { Wakeup } from '../calls/wakeup.ts';
 
 /** The most bytes of responses in a message. One response may be larger. */
 const messageMaxBytes = 1024 * 1024;
-/** While results with this many bytes wait for the client, no further reads and messages are executed. */
+/** Backpressure: while this many bytes of results wait for the client, no further reads or messages are executed. */
 const waitingMaxBytes = 4 * 1024 * 1024;
-/** Memory is reserved in such steps, so that a few small results need none. */
+/** Memory is reserved in multiples of this size, rounded down, so that a few small results need no reservation. */
 const stepBytes = 64 * 1024;
-/** What a result takes besides its response. */
+/** The memory overhead of a result, in addition to its response. */
 const overheadBytes = 128;
 
 /** Results that were not sent yet. */
@@ -25,7 +25,10 @@ export class ResultQueue {
     this.#reservation = reservation;
   }
 
-  /** Returns false, and adds nothing, if there is no memory for a response that is larger than a failure. */
+  /**
+   * Queues a result. Returns false, and adds nothing, if memory is exhausted. A response as small as a failure is always
+   * accepted.
+   */
   add(result: OperationResult): boolean {
     if (this.#end !== null) return true;
     const bytes = this.#bytes + result.response.length + overheadBytes;
@@ -49,19 +52,19 @@ export class ResultQueue {
     }
   }
 
-  /** Ends the queue after its last result. What is added later is dropped. */
+  /** Ends the queue once the queued results are taken. Results that are added later are dropped. */
   end(): void {
     this.#end ??= { error: null };
     this.#added.wake();
   }
 
-  /** The same, with an error. */
+  /** Like `end`, but `next` throws the error after the last result. */
   fail(cause: unknown): void {
     this.#end ??= { error: toError(cause) };
     this.#added.wake();
   }
 
-  /** Drops everything, because nobody takes results any more. */
+  /** Drops all results, because the consumer has gone. */
   abandon(): void {
     this.end();
     this.#results.length = 0;

@@ -11,7 +11,7 @@ const prefaceStart = Buffer.from('PRI');
 /** Every TLS connection starts with a record of the type "handshake". */
 const tlsStart = Buffer.of(22);
 
-/** The time for the rest of a prefix after its first byte, in milliseconds. */
+/** The timeout for receiving the rest of the prefix after its first byte, in milliseconds. */
 const prefixTimeoutMs = 10_000;
 
 type Sniffing<Found> = {
@@ -21,8 +21,8 @@ type Sniffing<Found> = {
 };
 
 /**
- * Detects the protocol by the first three bytes, puts them back, and passes the protocol to `found`. Closes a
- * connection that sends nothing for `timeoutMs`, and counts it as idle until then.
+ * Detects the protocol from the first three bytes, puts them back into the socket, and passes the protocol to `found`. A
+ * connection counts as idle until it sends something, and is closed after `timeoutMs` of silence.
  */
 export function sniffProtocol(socket: Socket, options: Sniffing<ClientProtocol>): void {
   sniff(socket, prefaceStart, { ...options, found: (isHttp2) => options.found(isHttp2 ? 'http2' : 'http1') });

@@ -43,17 +43,20 @@ export type TcpPeerTransportOptions = {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Returns the name of a peer for messages. */
+  /** Returns the name of a peer, for log and error messages. */
   readonly nameOf: (id: MemberId) => string;
-  /** The members that have run. Callers and joining members are told. */
+  /** The members that have started at least once. Connecting peers and joining members are told this. */
   readonly startedMembers: () => readonly MemberId[];
-  /** Whether `startedMembers` has all that the log had when this member started. */
+  /** Whether this member has applied the log that it had at startup, so that `startedMembers` is complete. */
   readonly hasReadLog: () => boolean;
-  /** URLs of members that may have been removed before this one started. They are told so. Default: none. */
+  /**
+   * URLs of members that may have been removed before this member started. Such members may connect, to learn of their
+   * removal. Default: none.
+   */
   readonly initialUrls?: readonly string[];
   /** Answers a caller that holds the cluster secret and asks to become a member. Default: nobody is admitted. */
   readonly admit?: (application: Application) => Promise<Verdict>;
-  /** What joining members are told about the cluster's beginning. Default: nothing. */
+  /** What joining members are told about how the cluster was bootstrapped or restored. Default: nothing. */
   readonly beginning?: Pick<Description, 'restoredFrom' | 'restoredRevisions' | 'tokenHash'>;
   readonly limits?: TransportLimits;
 };
@@ -62,14 +65,17 @@ export type TcpPeerTransportOptions = {
 export type PeerConnection = Traffic &
   Peer &
   Pick<PeerChannel, 'name' | 'isConnected' | 'roundTrips' | 'sendFailures'> & {
-    /** Why there is no connection. The object carries the advice of this text. */
+    /**
+     * Why there is no connection, or null. The structured advice for this text is attached to the object by
+     * `carryAdvice`.
+     */
     readonly problem: string | null;
   };
 
 /**
- * Carries messages between members over TCP. Each member opens a connection to every peer, and sends its messages and
- * calls over it. On a connection that a peer has opened, it only receives messages and answers calls. DESIGN.md
- * describes the protocol.
+ * Carries messages between members over TCP. Each member opens an outbound connection to every peer, and sends its
+ * messages and calls over that connection. On an inbound connection, a member only receives messages and answers calls.
+ * DESIGN.md describes the protocol.
  */
 export class TcpPeerTransport implements PeerTransport {
   readonly #options: TcpPeerTransportOptions;
@@ -130,7 +136,7 @@ export class TcpPeerTransport implements PeerTransport {
     this.#connectToPeers();
   }
 
-  /** Opens, moves and closes connections, so that there is one with each known peer at its present URLs. */
+  /** Opens, redirects and closes outbound connections, so that each known peer has one, at its current URLs. */
   #connectToPeers(): void {
     const wanted = new Map(this.#known.all.map((peer) => [peer.id, peer]));
     for (const [id, channel] of this.#channels) {
@@ -143,7 +149,7 @@ export class TcpPeerTransport implements PeerTransport {
       }
     }
     for (const [id, connection] of this.#inbound) {
-      // The owner of an earlier URL no longer speaks for the member.
+      // Close connections from removed peers, and those whose certificate matches only a peer's former URL.
       if (!wanted.has(id) || connection.hasForeignCertificate) {
         this.#addPastTraffic(id, connection);
         connection.close();
@@ -163,7 +169,7 @@ export class TcpPeerTransport implements PeerTransport {
 
   send(messages: readonly Message[]): readonly Message[] {
     const dropped = messages.filter((message) => this.#channels.get(message.to)?.send(message) !== true);
-    // They leave at once, so that the peers work on them while this member applies entries.
+    // Flush now, so that the peers work on the messages while this member applies entries.
     for (const channel of this.#channels.values()) channel.flush();
     for (const { to } of dropped) this.#reportUnreachable(to);
     return dropped;
@@ -231,7 +237,7 @@ export class TcpPeerTransport implements PeerTransport {
       established: (from) => this.#welcome(from, connection),
       refused: (refusal, explanation) => {
         this.#forget(connection);
-        // The peer may have moved while this member was away.
+        // The peer's URL may have changed while this member was offline.
         if (refusal === 'foreign-certificate' || refusal === 'unconfirmed') void this.#findMembers();
         this.#refusals.add(connection.remote, explanation);
       },
@@ -250,8 +256,8 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Refuses a caller before it can say anything. It may be a member that was added or has moved while this one was away,
-   * so this one asks the others.
+   * Refuses a caller with an unknown certificate before reading from it. The caller may be a member that was added or
+   * moved while this member was offline, so this member also asks its peers for the latest configuration.
    */
   #refuseUnknownPeer(socket: Socket, certificate: string): void {
     const remote = remoteOf(socket);
@@ -293,8 +299,9 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Whether the caller is a peer. An unknown caller with a later configuration may have been added recently, and may
-   * even be the leader from which this member must learn that. Then this member asks the members that it knows.
+   * Whether the caller is a known peer. An unknown caller with a newer configuration may have been added recently, and
+   * may even be the leader, from which this member would learn of the addition. To avoid that deadlock, this member asks
+   * its known peers for the latest configuration.
    */
   #recognises({ id, asOf }: Caller): boolean {
     if (this.#channels.has(id as MemberId)) return true;
@@ -311,8 +318,8 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Asks the members in the log for the latest configuration, and connects to those that are new there, or have moved.
-   * They then connect to this one. Resolves with false if no other member has a later configuration than this one.
+   * Asks the members in the log for their latest configuration, and connects to members that are new or have moved. Those
+   * members then connect back. Resolves with false if no peer has a newer configuration than this member.
    */
   async #findMembers(): Promise<boolean> {
     if (this.#isFindingMembers || this.#closed) return true;
@@ -357,16 +364,16 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Confirms that a caller is the claimed peer. A peer has one connection. A second one replaces the first if that is
-   * dead, because its host has vanished. If the first one still answers, two processes run as the same member, and the
-   * second one is refused.
+   * Confirms that a caller is the peer that it claims to be. Each peer may have one inbound connection. A new connection
+   * replaces the old one if that is dead, as after the loss of the peer's host. If the old connection still answers, two
+   * processes are running as the same member, and the new connection is refused.
    */
   async #admit(
     from: MemberId,
     greeting: bigint | null,
     connection: InboundConnection,
   ): Promise<AdmissionRefusal | null> {
-    // From now on, new connections cannot displace this one.
+    // Leave the set of connections that await a Hello, so that a flood of new connections cannot evict this one.
     this.#greeting.delete(connection);
     const unconfirmed = this.#unconfirmed.get(from) ?? new Set();
     makeRoom(unconfirmed, this.#limits.unconfirmedMax);
@@ -382,7 +389,7 @@ export class TcpPeerTransport implements PeerTransport {
     return (await promise) ? 'already-connected' : null;
   }
 
-  /** Removes a connection whose greeting has ended. */
+  /** Stops tracking a connection as being in its handshake. */
   #forget(connection: InboundConnection): void {
     this.#greeting.delete(connection);
     for (const [id, unconfirmed] of this.#unconfirmed) {
@@ -396,7 +403,7 @@ export class TcpPeerTransport implements PeerTransport {
       connection.close();
       return;
     }
-    // An earlier connection is dead, as `#admit` has checked.
+    // Replace any earlier connection from this peer: `#admit` has checked that it is dead.
     const earlier = this.#inbound.get(from);
     if (earlier !== undefined) {
       this.#addPastTraffic(from, earlier);
@@ -429,7 +436,10 @@ export class TcpPeerTransport implements PeerTransport {
     this.#pastInbound.set(peer, sumOfTraffic(this.#pastInbound.get(peer) ?? noTraffic, traffic));
   }
 
-  /** Reports that a peer's process has ended. Both connections with the peer end, so report it only once. */
+  /**
+   * Reports that a peer's process has ended. The inbound and the outbound connection both close, but only the first is
+   * reported.
+   */
   #peerClosed(peer: MemberId): void {
     if (this.#running.delete(peer)) this.#options.events.closed(peer);
   }
@@ -447,7 +457,7 @@ export class TcpPeerTransport implements PeerTransport {
   }
 }
 
-/** Closes the oldest connection if there are too many. A genuine peer needs less time. */
+/** Closes the oldest connection if the set is full. A real peer finishes its handshake before it becomes the oldest. */
 function makeRoom(connections: Set<InboundConnection>, max: number): void {
   const [oldest] = connections;
   if (connections.size < max || oldest === undefined) return;
@@ -455,7 +465,7 @@ function makeRoom(connections: Set<InboundConnection>, max: number): void {
   connections.delete(oldest);
 }
 
-/** Returns the names of members from the configuration, for messages. */
+/** Returns a function that looks up a member's name, for log and error messages. */
 export function memberNames(members: readonly { readonly id: MemberId; readonly name: string }[]) {
   const names = new Map(members.map((member) => [member.id, member.name]));
   return (id: MemberId): string => names.get(id) ?? `member ${formatMemberId(id)}`;
