@@ -37,7 +37,7 @@ export function hasCommittedOwnTerm(state: State, leader: LeaderState): boolean 
   return state.commit >= leader.termStart;
 }
 
-/** The data bytes of the entries after `after` up to `through` that are in memory. */
+/** The data bytes of the cached entries from `after` (exclusive) to `through` (inclusive). */
 export function cachedDataBytes(log: Log, after: LogIndex, through: LogIndex): number {
   const start = firstCachedIndex(log);
   let bytes = 0;
@@ -49,7 +49,7 @@ export function cachedDataBytes(log: Log, after: LogIndex, through: LogIndex): n
   return bytes;
 }
 
-/** The leader counts like any other voter: with what is on its own disk. */
+/** A voter's match index. The leader counts like any other voter: only entries on its own disk count. */
 function matchOf(state: State, leader: LeaderState, id: MemberId): number {
   return id === state.id ? state.persistence.durableIndex : (leader.peers.get(id)?.match ?? 0);
 }

@@ -5,8 +5,8 @@ import { type LogIndex, noIndex, offsetIndex, type Term } from './identifiers.ts
 import type { TermRun } from './restored-state.ts';
 
 /**
- * The core's memory of the log: the newest entries, and the terms of all entries. The caller's storage holds the older
- * entries. The core asks it only for their bytes, never for terms, so no decision of the protocol waits for the disk.
+ * The core's in-memory view of the log: the newest entries, and the terms of all entries. The caller's storage holds the
+ * older entries. The core reads only entry data from storage, never terms, so no protocol decision waits for the disk.
  */
 export type Log = {
   /** The first entry in storage. A snapshot holds all earlier ones. */
@@ -15,13 +15,13 @@ export type Log = {
   previousTerm: Term | null;
   /** The last entry; `firstIndex` - 1 while the log is empty. */
   lastIndex: LogIndex;
-  /** Ascending in both fields; the first one starts at `firstIndex`. Terms never decrease along a log. */
+  /** Runs of entries with the same term, ascending by index and by term. The first run starts at `firstIndex`. */
   readonly termRuns: TermRun[];
   /** The newest entries: contiguous, ending at `lastIndex`. */
   readonly cache: Entry[];
   /** The sum of `entryBytes` over `cache`. */
   cacheBytes: number;
-  /** Where the data of new entries lies. */
+  /** The memory that holds the data of new entries. */
   readonly memory: EntryMemory;
 };
 
@@ -29,7 +29,7 @@ export type Log = {
 const entryOverheadBytes = 32;
 const addressBytes = 256;
 
-/** The size of an entry for the limits of caches and windows. */
+/** The size of an entry, as counted against the limits of caches and replication windows. */
 export function entryBytes(entry: Entry): number {
   switch (entry.kind) {
     case 'command':

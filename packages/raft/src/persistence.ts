@@ -62,12 +62,15 @@ export function isTermDurable(state: State): boolean {
   return state.persistence.durableTerm === state.term;
 }
 
-/** Whether the member's vote for itself is on disk. Only then it counts. */
+/** Whether the member's vote for itself is on disk. The vote does not count before that. */
 export function isOwnVoteDurable(state: State): boolean {
   return isTermDurable(state) && state.vote === state.id && state.persistence.durableVote === state.id;
 }
 
-/** The commit index, but at most the last durable entry: a restart must find the entries. */
+/**
+ * The commit index to persist. It is capped at the last durable entry, so that after a restart the log has every entry up
+ * to it.
+ */
 function durableCommit(state: State): LogIndex {
   const { durableIndex } = state.persistence;
   return state.commit < durableIndex ? state.commit : durableIndex;

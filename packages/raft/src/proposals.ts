@@ -5,7 +5,9 @@ import type { ForwardedProposals, Proposal, ProposalsRefused, RefusalReason } fr
 import { type LeaderState, leaderOf } from './state.ts';
 import { refuseProposal, send, type Step } from './step.ts';
 
-/** Proposals of clients (Raft, section 5.3). Only a refused one certainly has no effect. */
+/**
+ * Handles proposals from this member's clients (Raft, section 5.3). Only a refused proposal is certain to have no effect.
+ */
 
 export function handlePropose(step: Step, proposals: readonly Proposal[]): void {
   const { state } = step;
@@ -25,11 +27,11 @@ export function handlePropose(step: Step, proposals: readonly Proposal[]): void 
 }
 
 /**
- * Handles the commands of another member's clients. They are not forwarded again, because the sender has a wrong idea
- * of who leads.
+ * Handles proposals that another member has forwarded. A member that does not lead refuses them instead of forwarding
+ * them again, because the sender's view of the leader is out of date.
  *
- * Only the leader of the term in which the sender forwarded the commands may append them. So when the sender has
- * applied an entry of a later term, it knows that a command which is still missing never takes effect.
+ * Only the leader of the term in which the sender forwarded the commands may append them. So when the sender has applied
+ * an entry of a later term, it knows that a command which is still missing never takes effect.
  */
 export function handleForwardedProposals(step: Step, message: ForwardedProposals): void {
   const { role, term } = step.state;
@@ -66,11 +68,11 @@ function appendProposals(
   }
   const entries: Entry[] = [];
   let index = state.log.lastIndex;
-  // An entry that is committed before it is on the leader's own disk stays in memory until then, so it counts as well.
+  // Also count entries that are not yet on the leader's own disk: they stay in memory even if they are committed.
   const held = Math.max(leader.uncommittedBytes, state.persistence.pendingBytes);
   let bytes = held;
   for (const { data } of proposals) {
-    // A command that is larger than the limit passes when nothing else is held, because it could never pass otherwise.
+    // Accept a command larger than the limit if nothing else is pending, or it could never be accepted.
     if (bytes > 0 && bytes + data.byteLength > options.uncommittedMaxBytes) {
       break;
     }

@@ -75,7 +75,7 @@ export type RecordView = {
   /** The buffer, and a view of the whole buffer. */
   bytes: Uint8Array;
   view: DataView;
-  /** Where the record starts in the buffer, and in its segment. */
+  /** Where the record starts in the buffer (`at`), and in its segment (`offset`). */
   at: number;
   offset: number;
   type: number;
@@ -138,7 +138,7 @@ export function entryIndex(record: RecordView): LogIndex {
   return readNumber(record.view, record.at + recordHeaderBytes + 8) as LogIndex;
 }
 
-/** Decodes an intact record into memory of its own. Throws a RangeError if the content is invalid. */
+/** Decodes an intact record. The result shares no memory with the buffer. Throws a RangeError if the content is invalid. */
 export function decodeRecord(record: RecordView): LogRecord {
   const { view } = record;
   const start = record.at + recordHeaderBytes;

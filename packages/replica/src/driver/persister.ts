@@ -28,8 +28,8 @@ type Task = {
 };
 
 /**
- * Makes the outputs of the core durable in their order, and holds back the messages that depend on them (Raft, figure
- * 2: "updated on stable storage before responding to RPCs").
+ * Makes the outputs of the core durable in order, and holds back the messages that depend on them (Raft, figure 2:
+ * "updated on stable storage before responding to RPCs").
  *
  * Group commit: everything that is queued during one write goes to the disk as one write with one fsync.
  */
@@ -79,8 +79,8 @@ export class Persister {
   }
 
   /**
-   * Runs `task` when everything that was queued before is durable. Later writes wait for it. If it rejects, the disk
-   * has failed. Rejects with `stopped` if the persister is closed before the task starts.
+   * Runs `task` once everything queued before it is durable. Later writes wait for the task. A task that rejects counts
+   * as a disk failure. Rejects with `stopped` if the persister is closed before the task starts.
    */
   async exclusive(task: () => Promise<void>): Promise<void> {
     if (this.#stopped) {
@@ -93,7 +93,7 @@ export class Persister {
     return promise;
   }
 
-  /** Starts to write the queue, unless a write is running, which will write the queue when it ends. */
+  /** Starts writing the queue. If a write is already in progress, the queue is written when that write ends. */
   flush(): void {
     const first = this.#queue[0];
     if (this.#stopped || this.#running !== null || first === undefined) {
@@ -107,7 +107,7 @@ export class Persister {
     this.#running = this.#run();
   }
 
-  /** Waits for the running write, and drops the queue, of which nothing was acknowledged. */
+  /** Waits for the write in progress, and drops the queue. That is safe, because nothing in the queue was acknowledged. */
   async close(): Promise<void> {
     this.#stop();
     await this.#running;
