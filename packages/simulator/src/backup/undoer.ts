@@ -73,7 +73,7 @@ export class Undoer {
     return this.mistakes.find(({ end }) => end === null);
   }
 
-  /** One run of the command, and what leads to it. Returns to die. */
+  /** Makes a mistake if none is pending, and runs the undo command once. Returning makes the simulator kill this process. */
   async run(program: Program): Promise<void> {
     const { process, random } = program;
     await process.sleep(retryMs);

@@ -31,7 +31,7 @@ const callsMax = 300;
 /**
  * Increments a shared counter: alone, several times in one iteration, and in a transaction with keys that expire. It also sets
  * a counter of its own, which takes one round trip in the mode nilext, and increments that. Its connections break during
- * calls. Returns to die.
+ * calls. Returning makes the simulator kill this process.
  */
 export async function count(program: Program, counts: Counts): Promise<void> {
   const { name, client, process, random, kernel } = program;

@@ -9,7 +9,10 @@ export type JobStart = Pick<JobRun, 'attempt' | 'fencingToken'> & {
   readonly dueMs: number;
 };
 
-/** Schedules a job of every second, and records each run that begins. Its process stalls, and returns to die. */
+/**
+ * Schedules a job that is due every second, and records each run that begins. The process stalls at times. Returning makes the
+ * simulator kill this process.
+ */
 export async function runJobs(program: Program, plan: JobPlan, starts: JobStart[]): Promise<void> {
   const { name, client, process, random, trace } = program;
   const { missed, attemptsMax } = plan;

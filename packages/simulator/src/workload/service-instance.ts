@@ -44,7 +44,10 @@ export class ServiceInstance {
     return this.#registration?.isRegistered === true;
   }
 
-  /** Pauses for longer than its leases last, until `calm` is called. Returns to die, with or without closing. */
+  /**
+   * Until `calm` is called, the process sometimes pauses for longer than its leases last. Returning makes the simulator kill this
+   * process, with or without a graceful close before that.
+   */
   run(areFaultsOver: boolean): Promise<void> {
     return Promise.race([this.#serve(areFaultsOver), this.#stranded.promise]);
   }

@@ -47,7 +47,10 @@ export class Transactor {
     this.#calls = calls;
   }
 
-  /** Makes transactions of all kinds, and breaks its connections during some. Returns to die. */
+  /**
+   * Runs transactions of all kinds, and breaks the client's connections during some of them. Returning makes the simulator kill
+   * this process.
+   */
   async run(): Promise<void> {
     const { process, random } = this.#program;
     while (random.chance(0.98)) {
