@@ -132,9 +132,15 @@ export class EndpointSet {
 
   /** The error of a call whose time ended while it waited for another call. It names the cause, if that is known. */
   waitedTooLong(message: string, details: { readonly hint?: string } = {}): QuorateError {
-    const { member, trouble = null } = this.routes[this.#current]?.connection.condition?.() ?? {};
+    const trouble = this.knownTrouble();
     if (trouble === null) return new QuorateError('deadline-exceeded', message, details);
-    return new QuorateError('deadline-exceeded', `${member} ${trouble.cause}`, { hint: trouble.hint });
+    return new QuorateError('deadline-exceeded', trouble.message, { hint: trouble.hint });
+  }
+
+  /** Why the current member cannot serve, if its connection knows that without asking it. */
+  knownTrouble(): { readonly message: string; readonly hint: string } | null {
+    const { member, trouble = null } = this.routes[this.#current]?.connection.condition?.() ?? {};
+    return trouble && { message: `${member} ${trouble.cause}`, hint: trouble.hint };
   }
 
   close(): void {
