@@ -260,6 +260,15 @@ test('status shows members that have not published their client URLs', async (co
   assert.match(stdout, /^1 +1 +unreachable$/m);
 });
 
+test('status does not call members without client URLs unreachable, and believes a follower that one leads', async (context) => {
+  const { cluster, quorate } = await start(context, 3);
+  const members = cluster.member(0).members.map((member) => ({ ...member, clientUrls: [] }));
+  for (const member of cluster.members) member.members = members;
+  const { code, stdout } = await quorate(['status', '--endpoints', cluster.endpoints.slice(1, 2).join()]);
+  assert.match(stdout, /^member-1 +1 +leader, not asked\nmember-2 .* follower .*\nmember-3 +3 +not asked$/m);
+  assert.equal(code, 0);
+});
+
 test('each kind of failure has its exit code and prints one line', async (context) => {
   const { cluster, quorate } = await start(context);
   const [member] = cluster.members;

@@ -28,6 +28,8 @@ type Report = {
   readonly release: string | null;
   /** Why `status` is null; null if it is not. */
   readonly problem: string | null;
+  /** True if it has started, as its name shows, but has no URL at which it could be asked. It may be well. */
+  readonly isUnasked: boolean;
 };
 
 const description = `Shows the role, the log position and the data size of every member.
@@ -75,7 +77,7 @@ export function addStatus(program: Command, cli: Invocation): void {
       const details = { exitCode: exitCodes.unavailable.code, hint: alarmAdvice.STALE };
       throw new CliError('the cluster serves nothing, because of the alarm STALE', details);
     }
-    if (reports.some((report) => report.status?.isLeader === true)) return;
+    if (reports.some((report) => leads(report, reports))) return;
     throw new CliError('no member leads', {
       exitCode: exitCodes.unavailable.code,
       hint: silentLeader(members)?.advice ?? 'A majority of the members must be up to elect a leader.',
@@ -92,7 +94,13 @@ function toReport({
   problem,
 }: SurveyedMember<string | null>): Report {
   const answer = { status: problem === null ? status : null, release: detail, problem };
-  return { id: member.id, name, endpoint: endpoint && addressOf(endpoint), ...answer };
+  const isUnasked = endpoint === null && member.name !== '';
+  return { id: member.id, name, endpoint: endpoint && addressOf(endpoint), ...answer, isUnasked };
+}
+
+/** For a member that cannot be asked, the word of a follower counts. */
+function leads({ id, status, isUnasked }: Report, reports: readonly Report[]): boolean {
+  return isUnasked ? reports.some((other) => other.status?.leader === id) : status?.isLeader === true;
 }
 
 function toTable(reports: readonly Report[], { stdout }: Context): string {
@@ -108,7 +116,10 @@ function toTable(reports: readonly Report[], { stdout }: Context): string {
     'REVISION',
     'DB SIZE',
   ];
-  const rows = reports.map(({ id, name, endpoint, status, release, problem }) => {
+  const rows = reports.map((report) => {
+    const { id, name, endpoint, status, release, problem, isUnasked } = report;
+    if (isUnasked)
+      return [name, formatId(id), '', '', leads(report, reports) ? 'leader, not asked' : 'not asked'];
     if (status === null) {
       const role = notJoinedReason(problem ?? '') === null ? 'unreachable' : 'waits to join';
       return [name, formatId(id), endpoint ?? '', '', styled(stdout, 'red', role)];

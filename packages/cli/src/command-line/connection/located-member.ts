@@ -43,7 +43,7 @@ export async function locateMembers(
 
 function reasonForSilence({ clientUrls }: ClusterMember): string {
   if (clientUrls.length === 0)
-    return 'the cluster does not know its client URLs: it has never started, or has not reached the other members yet';
+    return 'the cluster does not know its client URLs: it has none, has never started, or has not reached the other members yet';
   const why = clientUrls.every(isSocket) ? 'which may be on another machine' : 'and is not asked without TLS';
   return `it advertises only ${clientUrls.join(', ')}, ${why}`;
 }
