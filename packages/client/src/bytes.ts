@@ -5,7 +5,7 @@ import { describeType, QuorateError } from './quorate-error.ts';
 /** A key or value as an argument. A string stands for its UTF-8 encoding. */
 export type Bytes = string | Uint8Array;
 
-/** V8 keeps an array of up to so many bytes in its heap. That is ten times as quick as a TextEncoder. */
+/** V8 allocates arrays up to this size on its heap. Filling one by hand is ten times faster than a TextEncoder. */
 const shortMaxBytes = 64;
 
 const encoder = new TextEncoder();
@@ -33,8 +33,8 @@ function encodeText(text: string): Uint8Array {
 }
 
 /**
- * A Buffer whose `slice` copies, like that of a Uint8Array. Programs treat the bytes of embedded members and of live entries as
- * either. Node.js does not let a class extend Buffer, so the prototypes are linked here.
+ * A Buffer whose `slice` copies, as that of a Uint8Array does. Programs may treat the bytes from embedded members and
+ * live entries as either type. Node.js does not let a class extend Buffer, so the prototypes are linked by hand.
  */
 class CopyingBuffer extends Uint8Array<ArrayBufferLike> {
   static {
@@ -59,14 +59,14 @@ function toOffset(index: number, length: number): number {
   return whole < 0 ? Math.max(0, length + whole) : Math.min(whole, length);
 }
 
-/** The same memory as a Buffer, whose `toString` gives text. Its `slice` copies if that of `bytes` does. */
+/** A Buffer view of the same memory, so that `toString` gives text. Its `slice` copies if `bytes.slice` does. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes
     : (new CopyingBuffer(bytes.buffer, bytes.byteOffset, bytes.length) as Buffer);
 }
 
-/** A copy that keeps no other bytes in memory. Its `slice` copies too. */
+/** A copy that does not keep the original buffer in memory. Its `slice` copies too. */
 export function copyOf(bytes: Uint8Array): Buffer<ArrayBuffer> {
   return asBuffer(new Uint8Array(bytes)) as Buffer<ArrayBuffer>;
 }

@@ -52,7 +52,7 @@ export async function readAlarms(caller: Caller, options: CallOptions): Promise<
 export async function clearAlarm(caller: Caller, alarm: Alarm, options: CallOptions): Promise<void> {
   const request = { action: AlarmRequest_AlarmAction.DEACTIVATE, ...fromAlarm(alarm) };
   const method = maintenanceService.methods.alarm;
-  // During the alarm STALE, no client session can be opened.
+  // No client session can be opened during the alarm STALE, so send this write without one.
   if (alarm.type === 'STALE') await caller.call({ method, request, kind: 'write', to: 'leader' }, options);
   else await caller.write(method, request, options);
 }

@@ -48,7 +48,7 @@ export async function readRelease(caller: Caller, to: Route, options: CallOption
     return (await caller.call({ method, request: {}, kind: 'read', to }, options)).version;
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'unimplemented') throw error;
-    // The first release lacks the method, and says so in other words than etcd.
+    // Release 0.1.0 lacks the method too, but its error message differs from etcd's.
     return error.message === `there is no method ${method.path}` ? '0.1.0' : null;
   }
 }

@@ -44,7 +44,7 @@ export async function* readSnapshot(
         if (signal.aborted) throw cancelled(signal, 'none');
         if (next.value !== null) {
           const { error, advice } = streamFailed(sender, opened, next.value);
-          // The client may just have followed this member to its restored cluster.
+          // `wrong-cluster` is worth a retry: the client may have just switched to this member's restored cluster.
           const mayPass = advice === 'log-in' || error.code === 'wrong-cluster';
           if (!mayPass || hasBegun || logins === loginsMax) throw error;
           yield* readSnapshot(sender, route, signal, logins + 1);

@@ -18,10 +18,10 @@ export const callNames: NameList<CallOptions> = {
   },
 };
 
-/** The options of a call that has none of its own. */
+/** The valid option names of a call that takes only the common options. */
 export const callOptions = new OptionNames<CallOptions>(callNames);
 
-/** Leaves out the options that concern only the caller, before it makes a call with them. */
+/** Keeps only `timeoutMs` and `signal`, for passing on to an inner call. */
 export function toCallOptions({ timeoutMs, signal }: CallOptions): CallOptions {
   return { ...(timeoutMs === undefined ? {} : { timeoutMs }), signal };
 }

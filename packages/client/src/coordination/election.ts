@@ -93,7 +93,7 @@ export async function* observeLeaders(
       ? readOwner()
       : caller.sender.pauses.throughOutages(readOwner, end));
     const target = owner === null ? { prefix } : owner.key;
-    // Make the watch before the consumer gets control, so that it knows to which cluster the revision belongs.
+    // Open the watch before yielding to the consumer, so that the watch records which cluster the revision belongs to.
     const watch = client.watch(target, { startRevision: revision + 1, signal });
     try {
       if (owner !== null && (last === null || !isSameEntry(owner, last))) {
@@ -116,7 +116,7 @@ export async function* observeLeaders(
   }
 }
 
-/** Revisions alone do not tell, because a restored cluster uses them again. */
+/** Compares key and value too, because a restored cluster reuses revisions. */
 function isSameEntry(one: KeyValue, other: KeyValue): boolean {
   return (
     one.modRevision === other.modRevision &&

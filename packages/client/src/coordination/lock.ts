@@ -9,7 +9,10 @@ import { NameTaken, own, type Ownership, type QueueClient } from './ownership.ts
 
 export type TryLockOptions = Omit<HolderOptions, 'waitMs'> & CallOptions;
 
-/** Resolves to null if another candidate is first in the queue. Of several that try a free lock together, one gets it. */
+/**
+ * Resolves to null if another candidate is first in the queue. If several clients try a free lock at once, exactly one
+ * gets it.
+ */
 export async function tryLock(
   client: QueueClient,
   caller: Caller,

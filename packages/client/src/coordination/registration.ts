@@ -13,17 +13,22 @@ import { type SupervisionOptions, Supervisor } from './supervisor.ts';
 
 export type RegisterOptions = SupervisionOptions;
 
-/** At `revision` the key had the lease `holder`. `lease` is the one that this process renews. */
+/** At `revision`, the key was attached to the lease `holder`. `lease` is the lease that this registration renews. */
 type Placement = { readonly lease: Lease; readonly holder: bigint; readonly revision: number };
 
-/** How many lost leases are remembered. The key of an older one counts as another process's until it expires. */
+/**
+ * How many lost leases are remembered. A key with a forgotten lease is treated as another process's key until it expires.
+ */
 const lostLeasesMax = 8;
 /** How often a round tries to write the key before it pauses. */
 const attemptsMax = 3;
-/** The most registrations that share a key. A program may report an unchanged status for ever, and close none of them. */
+/**
+ * The most registrations that share a key. This bounds a program that keeps registering the same value without ever
+ * closing.
+ */
 const sharersMax = 100;
 
-/** The registrations of each client that have not ended, by their whole key, in the order of their calls. */
+/** Each client's open registrations, by full key, in the order of their calls. */
 const openRegistrations = new WeakMap<Caller, Map<string, KeptRegistration[]>>();
 
 /**
@@ -49,11 +54,13 @@ export type Registration = AsyncDisposable & {
 };
 
 /**
- * The key's lease says whose it is. A new registration takes the key from any other, once. The other one then waits until the
- * key is gone, so two never fight. Closing revokes only its own leases, so it cannot delete the key of a successor.
+ * The key's lease identifies the registration that owns the key. A new registration takes the key over once. The
+ * displaced registration then waits until the key is gone, so that two registrations never fight over it. Closing revokes
+ * only the registration's own leases, so it cannot delete a successor's key.
  *
- * An earlier registration of the same client with another value does not wait, but is closed. That happens when the key has changed
- * hands, so there is no gap. Those with the same value share the key: one that ends moves it to the lease of another.
+ * An earlier registration of the same client with a different value is closed instead of waiting. That happens after the
+ * takeover, so the key is never absent. Registrations with the same value share the key: when one ends, it moves the key
+ * to the lease of another.
  */
 export class KeptRegistration implements Registration {
   readonly ready: Promise<void>;
@@ -64,15 +71,18 @@ export class KeptRegistration implements Registration {
   readonly #value: Uint8Array;
   readonly #supervisor: Supervisor;
   #lease: Lease | null = null;
-  /** Leases that are no longer renewed. After an outage the cluster may still have one, with the key. */
+  /** Leases that are no longer renewed. After an outage, one of them may still exist in the cluster and hold the key. */
   #lostLeases: Lease[] = [];
-  /** The generation of `ClusterGuard` in which the key was last in place. A restored key may be a dead process's. */
+  /**
+   * The generation of `ClusterGuard` in which this registration last had the key. After a restore, the key may belong to
+   * a dead process.
+   */
   #generation: number | null = null;
-  /** The lease with which the key is in place: its own, or that of a registration with which it shares the key. */
+  /** The lease that holds the key: this registration's own, or that of a registration that shares the key. */
   #keptBy: Lease | null = null;
   /** Whether `ready` has resolved. */
   #isReady = false;
-  /** Whether `register` has resolved. One that is refused replaces nothing. */
+  /** Whether `register` has resolved. A registration that was refused does not replace earlier ones. */
   #isAccepted = false;
   /** Resolves when the first attempt has ended. Closing before that would make `register` reject. */
   readonly #attempted = Promise.withResolvers<void>();
@@ -95,7 +105,7 @@ export class KeptRegistration implements Registration {
     const subject = { operation: 'register', key: decodeText(this.#key) };
     this.#supervisor = new Supervisor(caller, `the registration of ${subject.key}`, subject, options);
     this.ready = this.#ready.promise;
-    // A program need not look at `ready`.
+    // Avoid an unhandled rejection if the program ignores `ready`.
     this.ready.catch(() => undefined);
   }
 
@@ -159,14 +169,14 @@ export class KeptRegistration implements Registration {
     return this.#lostLeases.concat(this.#lease ?? []);
   }
 
-  /** The lease with this id, if it is this registration's or that of one with which it shares the key. */
+  /** The lease with this id, if it belongs to this registration or to another that shares the key. */
   #sharedLease(id: bigint): Lease | null {
     const hasId = (lease: Lease): boolean => lease.id === id;
     const owner = this.#ofSameKey.findLast((each) => each.#leases.some(hasId));
     return owner !== undefined && this.#sharesWith(owner) ? (owner.#leases.find(hasId) ?? null) : null;
   }
 
-  /** Whether a later registration of this client has that lease. */
+  /** Whether the lease `holder` belongs to a later registration of this client. */
   #isOfReplacement(holder: bigint): boolean {
     return this.#ofSameKey.slice(this.#earlier.length + 1).some((later) => later.#lease?.id === holder);
   }
@@ -183,7 +193,7 @@ export class KeptRegistration implements Registration {
     await this.#supervisor.stop();
   }
 
-  /** Writes the key, unless it is in place or a later registration has it. */
+  /** Writes the key, unless this registration already has it or a later registration has taken it over. */
   async #place(): Promise<Placement> {
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
       const placement = await this.#tryToPlace(await this.#currentLease(), attempt > 1);
@@ -194,7 +204,7 @@ export class KeptRegistration implements Registration {
         this.#lostLeases = [];
         this.#supervisor.clearProblem();
         this.#becomeReady();
-        // `#end` waits for them.
+        // Not awaited here: `#end` waits until these registrations are closed.
         for (const earlier of this.#outdated) void earlier.#closeAsReplaced();
       } else if (!this.#isOfReplacement(placement.holder)) {
         this.#supervisor.reportProblem(this.#takenByAnother());
@@ -214,7 +224,7 @@ export class KeptRegistration implements Registration {
     const { revision, items } = await this.#client.rangePage({ key }, { signal });
     const { lease: holder = 0n, modRevision = 0 } = items[0] ?? {};
     if (holder === lease.id || this.#isOfSuccessor(holder)) return { lease, holder, revision };
-    // Of many that begin at once with one value, only one could win each attempt.
+    // Accept a sharing registration's write. If many with the same value start at once, only one can win each attempt.
     if (isRetry && this.#sharedLease(holder)?.lost.aborted === false) return { lease, holder, revision };
     try {
       // The condition keeps a request that arrives late from taking the key of a successor.
@@ -247,7 +257,10 @@ export class KeptRegistration implements Registration {
     return this.#lease;
   }
 
-  /** Resolves when the key is deleted or changes hands, except among those that share it. Rejects when the lease of this process is lost. */
+  /**
+   * Resolves when the key is deleted, or taken over by a registration that does not share it. Rejects if this
+   * registration's lease is lost.
+   */
   async #follow({ lease, holder, revision }: Placement): Promise<void> {
     using link = new LinkedSignal(lease.lost, this.#supervisor.signal);
     const watch = this.#client.watch(this.#key, { startRevision: revision + 1, signal: link.signal });
@@ -269,7 +282,8 @@ export class KeptRegistration implements Registration {
 
   async #end(): Promise<void> {
     this.#ready.reject(this.#supervisor.signal.reason);
-    // In an outage this one may never have had the key. An earlier value must not come back, unless its `ready` is still pending.
+    // Close the outdated registrations, so that an old value cannot come back. If an outage kept both this registration
+    // and an earlier one from becoming ready, the earlier one stays open.
     const replaced = this.#isAccepted
       ? this.#outdated.filter((earlier) => this.#isReady || earlier.#isReady)
       : [];
@@ -291,7 +305,7 @@ export class KeptRegistration implements Registration {
       (each) => this.#sharesWith(each) && !each.#supervisor.isOver && each.#lease?.lost.aborted === false,
     );
     if (heir === undefined || heir.#lease === null || this.#lease === null) return;
-    // Only the cluster knows who has the key: another handover, to this registration, may be under way.
+    // Make the move conditional on the key's lease: another handover, to this registration, may still be in flight.
     const move = heir.#client
       .transaction()
       .if(compare(heir.#key, 'lease', '=', this.#lease.id))
@@ -299,7 +313,8 @@ export class KeptRegistration implements Registration {
     try {
       await move.commit();
     } catch (error) {
-      // The heir puts the key back when it is gone. It reports the loss of its own lease itself.
+      // A failed move is harmless: the heir rewrites the key once it is gone. The heir also reports the loss of its own
+      // lease.
       const isHeirs = error instanceof QuorateError && error.code === 'lease-not-found';
       if (!isHeirs && !heir.#caller.isClosed) this.#supervisor.reportOwn(error);
     }

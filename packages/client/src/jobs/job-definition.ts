@@ -29,7 +29,7 @@ export type JobRules = {
 export type JobDefinition = Required<Omit<JobRules, 'lateMaxMs'>> & {
   readonly expression: string;
   readonly lateMaxMs: number | null;
-  /** Since when the expression and the time zone hold, as text. Earlier times are not due by them. */
+  /** When the expression and the time zone took effect, as an ISO date. No earlier time is due. */
   readonly since: string;
 };
 
@@ -56,7 +56,10 @@ export function hasSameRules(one: JobDefinition, other: JobDefinition): boolean 
   return JSON.stringify({ ...one, since: '' }) === JSON.stringify({ ...other, since: '' });
 }
 
-/** The definition that replaces a stored one. Due times that were missed still count, unless the due times are others. */
+/**
+ * The definition that replaces a stored one. Missed due times still count, unless the expression or time zone has
+ * changed.
+ */
 export function replaceDefinition(stored: JobDefinition | null, next: JobDefinition): JobDefinition {
   const hasSameTimes = stored?.expression === next.expression && stored.timeZone === next.timeZone;
   return hasSameTimes ? { ...next, since: stored.since } : next;
@@ -68,8 +71,8 @@ export function isTooLate({ lateMaxMs }: JobDefinition, dueAt: Date, dateMs: num
 }
 
 /**
- * The due time after `afterMs` whose turn it is, in milliseconds since 1970: one that has passed, or the next one.
- * Infinity if there is none.
+ * The due time to handle next after `afterMs`, in milliseconds since 1970. It may be in the past. Infinity if there is
+ * none.
  */
 export async function nextDueMs(job: JobDefinition, afterMs: number, dateMs: number): Promise<number> {
   const dueTimes = await DueTimes.of(job.expression, job.timeZone);

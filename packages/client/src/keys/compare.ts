@@ -57,7 +57,7 @@ export function compare<Property extends CompareProperty>(
 
 /** True if the key exists. */
 export function exists(key: Bytes): Comparison {
-  // `Array.from(keys, exists)` also passes an index.
+  // Check leniently, because `Array.from(keys, exists)` also passes an index.
   noOptions.checkLeniently('exists', arguments[1]);
   return compare(key, 'version', '>', 0);
 }

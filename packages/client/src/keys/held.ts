@@ -22,7 +22,7 @@ export type WriteOptions = CallOptions & HeldOptions;
 export const heldNames: NameList<HeldOptions> = {
   held: {
     findNestedProblem: (where, path, value) =>
-      // `isGuarded && lock.held` may be false.
+      // Accept false, so that `held: isGuarded && lock.held` works.
       value !== false && (value as Partial<Comparison>).wire === undefined
         ? `${where}: ${path} must be the \`held\` of a lock or a leadership`
         : null,
@@ -31,7 +31,7 @@ export const heldNames: NameList<HeldOptions> = {
 
 export const writeNames: NameList<WriteOptions> = { ...heldNames, ...callNames };
 
-/** The options of a write that has none of its own. */
+/** The valid option names of a write that takes only the common options. */
 export const writeOptions = new OptionNames<WriteOptions>(writeNames);
 
 /** Like `toCallOptions`, for a write. */
@@ -39,7 +39,7 @@ export function toWriteOptions({ timeoutMs, signal, held }: WriteOptions): Write
   return { ...(timeoutMs === undefined ? {} : { timeoutMs }), signal, ...(held && { held }) };
 }
 
-/** Returns a function that makes the options for each of several requests, which share one time limit. */
+/** Returns a function that makes the options for each of several requests, so that they share one deadline. */
 export function sharedLimit(
   { settings }: Caller,
   options: WriteOptions,
@@ -53,8 +53,9 @@ export function sharedLimit(
 }
 
 /**
- * Makes a transaction that writes depend on `held`, and resolves to the answer that it would have had without. It is one write
- * in the client session, and begins at once, so it keeps its place among the client's writes and takes effect once.
+ * Sends a write transaction fenced by `held`, and resolves to the answer of the unfenced transaction. It is a single
+ * write in the client session and starts at once, so it keeps its position in the client's write order and is
+ * deduplicated.
  */
 export async function sendIfHeld(
   caller: Caller,
@@ -62,7 +63,8 @@ export async function sendIfHeld(
   held: Comparison,
   options: CallOptions,
 ): Promise<TxnResponse> {
-  // A failed transaction does not say which condition was false, so its own conditions go into an inner one.
+  // A failed transaction does not report which condition was false, so nest the caller's conditions in an inner
+  // transaction.
   const isNested = plain.compare.length + plain.failure.length > 0;
   const request: TxnRequest = {
     compare: [held.wire],
@@ -70,7 +72,7 @@ export async function sendIfHeld(
     failure: [],
   };
   const answer = await caller.write(kvService.methods.txn, request, options).catch((error: unknown) => {
-    // The inner transaction counts as an operation, of which the program does not know.
+    // Correct the index: the server counts the inner transaction as an operation, but the program does not know about it.
     if (isNested && error instanceof QuorateError && error.operationIndex)
       Object.assign(error, { operationIndex: error.operationIndex - 1 });
     throw error;

@@ -50,7 +50,7 @@ export class KeyValue {
 
   constructor(wire: WireKeyValue) {
     this.key = wire.key;
-    // An empty value is not in the answer, so it is no view of that.
+    // An empty value is absent from the response, so use a shared empty Buffer.
     this.value = wire.value.length === 0 ? noValue : wire.value;
     this.createRevision = wire.createRevision;
     this.modRevision = wire.modRevision;

@@ -95,7 +95,7 @@ export class Transaction {
   }
 }
 
-/** `held` is for a write that names no timeline: see `sendIfHeld`. */
+/** Sends a transaction. `held` fences a write through `sendIfHeld`, which ignores `readIn`, so do not pass both. */
 export function sendTransaction(
   caller: Caller,
   call: Pick<UnaryCall<TxnRequest, TxnResponse>, 'request' | 'kind' | 'readIn'>,
@@ -108,7 +108,8 @@ export function sendTransaction(
     : caller.call({ ...call, method: kvService.methods.txn, to: 'leader' }, options);
   return answered.then(toTransactionResult, (error: unknown) => {
     addRefusedKey(error, request);
-    // A put that keeps its lease is the only other reason for `key-not-found`.
+    // A server that does not know Quorate's own operations answers `key-not-found`. The only other cause is a put with
+    // `keepLease`.
     if (has(request, isOwn) && !has(request, keepsLease)) rejectAsUnsupported(error);
     throw error;
   });
@@ -116,13 +117,13 @@ export function sendTransaction(
 
 /** Whether a comparison is true now. */
 export async function holds(caller: Caller, comparison: Comparison, call: CallOptions): Promise<boolean> {
-  // A transaction without a read would be answered from a member's own state.
+  // Include a read, or a member would answer from its local state, which may be stale.
   const read = operation.range(fromWireRange(comparison.wire), { countOnly: true });
   const { request } = toTxnRequest({ conditions: [comparison], success: [read] });
   return (await sendTransaction(caller, { request, kind: 'read' }, call)).succeeded;
 }
 
-/** For a transaction that has written nothing. Rejects with `not-owner` if `held` is lost. */
+/** Checks `held` for a transaction that has written nothing. Rejects with `not-owner` if the ownership is lost. */
 export async function checkHeld(caller: Caller, held: Comparison, call: CallOptions): Promise<void> {
   // The lock may be outside the namespace.
   if (!(await holds(caller.root, caller.pin(held), call))) throw notOwner('the transaction');
@@ -136,7 +137,10 @@ function keepsLease({ request }: RequestOp): boolean {
   return request?.$case === 'requestPut' && request.requestPut.ignoreLease;
 }
 
-/** Refuses what is no condition or operation, such as an array of them, options, or the promise of `client.put`. */
+/**
+ * Refuses arguments that are not conditions or operations, such as an array, an options object, or the promise of
+ * `client.put`.
+ */
 function checked<Part extends Comparison | Operation>(
   where: string,
   parts: readonly Part[],

@@ -14,20 +14,20 @@ export type UserOptions = {
   readonly password: string | (() => string | Promise<string>);
 };
 
-/** Exchanges a name and a password for a token. Resolves to null if the cluster wants no logins. */
+/** Exchanges a name and a password for a token. Resolves to null if authentication is off. */
 export type Authenticate = (name: string, password: string) => Promise<string | null>;
 
-/** How often a call or a stream logs in again, because members refused its tokens, before it fails. */
+/** How many times a call or a stream logs in again after its token is refused, before it fails. */
 export const loginsMax = 4;
 
 /** Keeps the token of the client's user. All calls share one login. */
 export class Login implements Credentials {
-  /** `ClusterGuard` sets both. */
+  /** `ClusterGuard` sets `clusterId` and `historyId`. */
   clusterId = 0n;
   historyId: bigint | undefined = undefined;
   readonly #user: UserOptions | null;
   readonly #clock: Clock;
-  /** How long the function for the password may take. */
+  /** The timeout of the password callback. */
   readonly #patienceMs: number;
   #stopAsking: (() => void) | null = null;
   #token: string | null = null;
@@ -56,7 +56,7 @@ export class Login implements Credentials {
     return this.#isReady;
   }
 
-  /** Whether the login waits for the function for the password. */
+  /** Whether the login is waiting for the password callback. */
   get isAsking(): boolean {
     return this.#stopAsking !== null;
   }
@@ -69,18 +69,18 @@ export class Login implements Credentials {
     return this.#running;
   }
 
-  /** Notes that a member wants another token than this one. Returns false if there is no user who could log in. */
+  /** Records that a member has refused this token. Returns false if the client has no user to log in with. */
   refused(token: string | null): boolean {
     if (this.#user === null) return false;
     if (token === this.#token) {
-      // etcd refuses even a login with a token that has ended.
+      // Drop the token: etcd refuses even a login request that carries an expired token.
       this.#token = null;
       this.#isReady = false;
     }
     return true;
   }
 
-  /** Stops waiting for the function for the password. */
+  /** Stops waiting for the password callback. */
   close(): void {
     this.#stopAsking?.();
   }
@@ -101,7 +101,7 @@ export class Login implements Credentials {
     return null;
   }
 
-  /** Calls the function for the password, and limits its time, because no other login begins before this one ends. */
+  /** Calls the password callback with a timeout, because a hung callback would block all later logins. */
   async #ask(name: string, password: () => string | Promise<string>): Promise<string> {
     let cancelTimer = (): void => undefined;
     try {
@@ -126,7 +126,7 @@ export class Login implements Credentials {
   }
 }
 
-/** Types do not keep programs from passing on a variable that is not set. */
+/** Checks at run time, because the types do not stop a program from passing an unset environment variable. */
 function check({ name, password }: { readonly name: unknown; readonly password: unknown }): void {
   if (typeof name !== 'string' || name === '') {
     throw new QuorateError('invalid-argument', 'user.name is missing');

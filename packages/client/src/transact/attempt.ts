@@ -29,18 +29,21 @@ export type TxRangeOptions = Pick<RangeOptions, 'limit' | 'keysOnly' | 'order' |
 /** The `ifRevision` of a write. */
 export type RevisionCondition = { readonly key: Uint8Array; readonly revision: number };
 
-/** One run of a transaction's function: it reads from a snapshot and its own writes, and remembers both. */
+/**
+ * One run of a transaction's function. Reads see a snapshot and the run's own writes. The attempt records its read set
+ * and write set.
+ */
 export class Attempt {
   readonly snapshot: SnapshotReader;
   readonly reads = new ReadSet();
-  /** The `held` of its writes, each once. The whole commit depends on them. */
+  /** The distinct `held` conditions of this attempt's writes. The whole commit depends on them. */
   readonly guards: Comparison[] = [];
   readonly #writes: WriteSet;
-  /** By revision and key, so that each counts once. */
+  /** The `ifRevision` conditions, keyed by revision and key to deduplicate them. */
   readonly #revisions = new Map<string, RevisionCondition>();
   #pendingReads = 0;
   #hasEnded = false;
-  /** Whether a part of the function has gone on after its end. To commit would leave out the writes of that part. */
+  /** Whether `tx` was still in use after the function returned. Committing would then lose some of its writes. */
   #isUnfinished = false;
 
   constructor(snapshot: SnapshotReader, clock: Clock) {
@@ -48,7 +51,7 @@ export class Attempt {
     this.snapshot = snapshot;
   }
 
-  /** Runs the function. Resolves to null if the snapshot was lost, whatever the function made of that. */
+  /** Runs the function. Resolves to null if the snapshot was lost, even if the function caught or replaced that error. */
   async run<Result>(
     work: (attempt: Attempt) => Result | Promise<Result>,
   ): Promise<{ readonly result: Result; readonly writes: readonly Write[] } | null> {
@@ -75,14 +78,15 @@ export class Attempt {
   /** Makes the whole commit depend on the `ifRevision` of a write to `key`. Call it before that write. */
   requireRevision(key: Uint8Array, options: RevisionOptions | null): void {
     const revision = requiredRevision(options);
-    // An entry that this attempt has written reads with the revision 0, so that matches.
+    // A key that this attempt has written reads back with revision 0, so `ifRevision: 0` is already satisfied.
     if (revision === undefined || (revision === 0 && this.#writes.get(key) !== undefined)) return;
     this.#revisions.set(`${revision} ${toKeyText(key)}`, { key, revision });
   }
 
   /**
-   * The `ifRevision`s that the commit must compare. A revision that the attempt has read itself is left out: the read set already
-   * compares it, and the function may have taken it from that read, so a change is an ordinary conflict that another run resolves.
+   * The `ifRevision` conditions that the commit must check. A revision that this attempt has read is left out, because
+   * the read set already checks it. The function may have taken the revision from that read, so a change is an ordinary
+   * conflict, and a retry resolves it.
    */
   revisionConditions(): readonly RevisionCondition[] {
     if (this.#revisions.size === 0) return [];
@@ -98,7 +102,7 @@ export class Attempt {
     );
   }
 
-  /** It has the writes that were made before this call. */
+  /** Reads a range, including the writes that this attempt made before the call. */
   range(range: KeyRange, options: TxRangeOptions): AsyncIterableIterator<KeyValue> {
     this.#checkRunning();
     const { key, rangeEnd } = toWireRange(range);
@@ -121,7 +125,7 @@ export class Attempt {
     else this.#writes.set(toPut(key, value, { ...options }, undefined));
   }
 
-  /** Puts a value that takes a while, as for a schema. */
+  /** Puts a value that is computed asynchronously, for example by a schema. */
   putLater(key: Uint8Array, value: () => Promise<Uint8Array>, options: Write['options']): Promise<void> {
     this.#checkRunning();
     // Check the options at once, and take the value before the program can change its object.
@@ -163,7 +167,10 @@ export class Attempt {
     return own === undefined ? stored : entryOf(own, stored);
   }
 
-  /** Only the part that the loop has reached counts as read, so a change behind it is no conflict. */
+  /**
+   * Merges stored entries with this attempt's writes. Only the part that the loop has reached counts as read, so a change
+   * beyond it is not a conflict.
+   */
   async *#merge(
     whole: WireRange,
     stored: AsyncIterator<KeyValue, void>,

@@ -19,7 +19,7 @@ export type Endpoint = {
 };
 
 const pattern = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(\[[0-9a-f:.]+\]|[^\s/:@[\]?#]+):(\d{1,5})\/?$/i;
-/** As in etcd, `unix:/run/a.sock` is `unix:///run/a.sock`. `unix:2379` is a host and a port. */
+/** As in etcd, `unix:/run/a.sock` means `unix:///run/a.sock`, whereas `unix:2379` is a host and a port. */
 const socketPattern = /^unix(s?):(?:\/\/|(?=\/[^/]))(.+)$/;
 
 /**

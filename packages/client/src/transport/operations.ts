@@ -42,7 +42,9 @@ export class Operations {
     return this.#stream.ask(attempt);
   }
 
-  /** A message that is too large for the member would end the stream, and with it all other requests. */
+  /**
+   * Keeps oversized requests off the stream. The member would end the stream, which would fail all other requests on it.
+   */
   #mayTravel({ operation, body }: OperationAttempt): boolean {
     if (isBatch(operation)) return true;
     return this.#stream.isSupported && body.length <= requestsMaxBytes;

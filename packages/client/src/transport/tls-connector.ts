@@ -65,7 +65,7 @@ export class TlsConnector {
     if (isGiven(ca) || isGiven(cert)) this.#context = this.#load();
   }
 
-  /** Whether members can know the client by a certificate. */
+  /** Whether the client has a certificate with which to authenticate itself. */
   get hasCertificate(): boolean {
     return isGiven(this.#options.cert);
   }
@@ -76,9 +76,9 @@ export class TlsConnector {
     const options: ConnectionOptions = {
       secureContext: this.#newestContext(),
       ALPNProtocols: ['h2'],
-      // An address is no server name, but members can have certificates for addresses.
+      // SNI does not allow an IP address, although a member's certificate may be issued for one.
       ...(isIP(serverName) === 0 ? { servername: serverName.replace(/\.$/, '') } : {}),
-      // Accept what etcd's clients accept, and what Node.js does.
+      // Accept a certificate if either etcd's clients or Node.js would accept it.
       checkServerIdentity: (_host, certificate) =>
         namesHost(certificate.subjectaltname, serverName)
           ? undefined
@@ -92,7 +92,7 @@ export class TlsConnector {
     try {
       this.#context = this.#load();
     } catch (error) {
-      // Somebody may be replacing the files at the moment.
+      // Keep the last valid context: the files may be in the middle of being replaced.
       if (this.#context === null) throw error;
     }
     return this.#context;
@@ -137,7 +137,7 @@ function partsOf(option: string, source: PemSource): Part[] {
   });
 }
 
-/** Not every runtime takes arrays. */
+/** Unwraps a single item, because not every JavaScript runtime accepts an array here. */
 function oneOrAll<Item>(items: (string | Item)[]): string | (string | Item)[] {
   return items.length === 1 && typeof items[0] === 'string' ? items[0] : items;
 }
@@ -178,7 +178,10 @@ function read(title: string, source: Part['pem'], isSecret = false): readonly Pe
   throw new QuorateError('invalid-argument', `${title} is not valid: ${path ?? 'it'} has no PEM text`);
 }
 
-/** Null if the source is the content itself. A program that reads a UTF-16 file as UTF-8 gets zeros between the letters. */
+/**
+ * The file path, or null if the source is PEM content. NUL characters are ignored, because a UTF-16 file that was read as
+ * UTF-8 has them between its letters.
+ */
 function pathOf(source: Part['pem']): string | null {
   return isBytes(source) || source.replaceAll('\0', '').includes('-----BEGIN ') ? null : source;
 }
@@ -194,7 +197,8 @@ function readBytes(title: string, path: string, isSecret: boolean): Uint8Array {
     return readFileSync(path);
   } catch (cause) {
     if (!existsSync(path)) {
-      // It may be a key without its header, which must not get into logs. So the cause is left out, too.
+      // The "path" may really be a private key without its PEM header, which must not reach the logs. So omit both the
+      // path and the cause.
       const file = isSecret ? 'no such file' : `no file ${path}`;
       throw new QuorateError('invalid-argument', `${title} cannot be read: there is ${file}`, {
         hint: 'Give the path of a file, or PEM text with its header.',
@@ -205,7 +209,7 @@ function readBytes(title: string, path: string, isSecret: boolean): Uint8Array {
   }
 }
 
-/** Loads the module only now, because it takes longer than many commands run. */
+/** Loads `node:tls` lazily, because loading it takes longer than many commands need to run. */
 function tls(): typeof import('node:tls') {
   return process.getBuiltinModule('node:tls');
 }

@@ -59,15 +59,24 @@ export function refusalOf({
   };
 }
 
-/** How a member begins its refusal of a request for another cluster, or for another timeline of its cluster. */
+/**
+ * The start of a member's error message for a request that is meant for another cluster, or for another timeline of its
+ * cluster.
+ */
 export const otherCluster = 'quorate: the member belongs to cluster';
 
-/** Whether a member refused something because it is not of the timeline that the request named, or cannot tell yet. */
+/**
+ * Whether a member refused a request because its timeline differs from the request's, or because it does not know its
+ * timeline yet.
+ */
 function isForTimeline(message: string): boolean {
   return message.startsWith(otherCluster) || message.startsWith('quorate: the member knows no history id');
 }
 
-/** The messages of members that want another token, or one at all. They have not begun with the request then. */
+/**
+ * The error messages with which a member demands a new token, or a first one. The member has not started the request in
+ * that case.
+ */
 export const loginWanted: readonly string[] = [
   'invalid auth token',
   'revision of auth store is old',
@@ -80,12 +89,15 @@ export function wantsLogin(message: string): boolean {
   return loginWanted.includes(message.replace(/^etcdserver: /, ''));
 }
 
-/** Whether a member that ended a stream has looked at none of its messages. It ends streams that it has served as unavailable. */
+/**
+ * Whether a member ended a stream before reading any of its messages. A stream that the member has served ends as
+ * `unavailable`.
+ */
 export function isRefusedUnseen({ grpcCode, details }: TransportFailure): boolean {
   return grpcCode === grpcStatus.unavailable ? isForTimeline(details) : isForUser(details);
 }
 
-/** Whether a member refused something because of its user. */
+/** Whether a member refused a request because of authentication or permissions. */
 export function isForUser(message: string): boolean {
   return wantsLogin(message) || message === 'etcdserver: permission denied';
 }

@@ -69,7 +69,7 @@ export type Live<Current> = LiveState<Current> &
   };
 
 const narrower = 'Give a longer prefix to client.values or client.liveMap.';
-/** Options that would narrow the keys. To ignore them would give a program more keys than it asked for. */
+/** The advice for options that would narrow the range. Ignoring them would give a program more keys than it asked for. */
 export const insteadOfRange = { prefix: narrower, key: narrower, from: narrower, to: narrower };
 
 const liveOptions = new OptionNames<LiveOptions>(
@@ -80,7 +80,7 @@ const liveOptions = new OptionNames<LiveOptions>(
   },
 );
 
-/** Opens the live values and maps of a client. `surplus` is the argument behind the options. */
+/** Opens the live values and maps of a client. `surplus` is any extra argument after the options. */
 export class LiveOpener<Value> {
   readonly #client: MirrorClient;
   readonly #caller: Caller;
@@ -106,7 +106,8 @@ export class LiveOpener<Value> {
     const bytes = new Uint8Array(toBytes(key));
     const name = decodeText(bytes).slice(prefix.length);
     const prefixMirror = await this.#follow({ range: { key: bytes }, nameOf: () => name }, options);
-    // There is no last good value yet, and undefined would say that the key does not exist.
+    // Reject if the first value is invalid: there is no earlier valid value, and undefined would mean that the key does
+    // not exist.
     const error = prefixMirror.mirror.errors.get(name);
     if (error === undefined) return toLive(prefixMirror, (values) => values.get(name));
     await prefixMirror.close();

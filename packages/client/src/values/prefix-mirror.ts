@@ -35,7 +35,7 @@ export type MirrorClient = {
   watch(target: Bytes | KeyRange, options: WatchOptions): Watch;
 };
 
-/** The keys to follow, and what to make of them. */
+/** The keys to mirror, and how to name and decode them. */
 export type Source<Value> = {
   readonly range: KeyRange;
   nameOf(key: Uint8Array): string;
@@ -43,7 +43,7 @@ export type Source<Value> = {
 };
 
 export interface MirrorListener<Value> {
-  /** `bytes` is about the memory that the step holds. */
+  /** `bytes` is the approximate memory that the step takes. */
   stepped(step: Step<Value>, bytes: number): void;
   ended(): void;
 }
@@ -55,7 +55,10 @@ const progressIntervalMs = 50;
 /** The approximate memory for a step, and for each change, without keys and values. */
 const overheadBytes = 384;
 
-/** Keeps a mirror equal to a range: reads it, watches it from that revision, and reads it again if the watch fails. */
+/**
+ * Keeps a mirror in sync with a range: reads the range, watches it from that revision, and reads it again if the watch
+ * fails.
+ */
 export class PrefixMirror<Value> {
   readonly mirror = new Mirror<Value>();
   readonly listeners = new Set<MirrorListener<Value>>();
@@ -66,7 +69,7 @@ export class PrefixMirror<Value> {
   readonly #silenceMs: number;
   readonly #closing: LinkedSignal;
   readonly #call: CallOptions & { readonly signal: AbortSignal };
-  /** The entries behind the mirror. They tell what has changed when the range is read again. */
+  /** The raw entries of the mirror, used to find what has changed when the range is read again. */
   readonly #entries = new Map<string, KeyValue>();
   #watch: Watch | null = null;
   #quietTicks = 0;
@@ -112,7 +115,7 @@ export class PrefixMirror<Value> {
         const message = `the live value did not reach revision ${revision} within ${timeoutMs} ms; it is at revision ${this.mirror.revision}`;
         throw new QuorateError('deadline-exceeded', message, { cause: this.mirror.outage ?? undefined });
       }
-      // The revision may have changed other keys, and then no event comes.
+      // Ask for progress: if the revision changed only other keys, the watch gets no event for it.
       if (nowMs >= this.#nextProgressMs) this.#requestProgress();
       using link = new LinkedSignal(this.#call.signal, options.signal);
       this.#waiters.set(link, revision);
@@ -126,11 +129,14 @@ export class PrefixMirror<Value> {
     this.#watch?.requestProgress();
   }
 
-  /** Wakes only the waiters whose revision has come, because each of many writers may wait for its own. */
+  /**
+   * Wakes only the waiters whose revision has been reached, because many writers may each be waiting for a different
+   * revision.
+   */
   #wakeUpTo(revision: number): void {
     let isAwaited = false;
     for (const [link, wanted] of this.#waiters) {
-      // Without a reason, each abort would make an error with a stack.
+      // Pass a reason, or each abort would construct an error with a stack trace.
       if (wanted <= revision) link.abort(null);
       else isAwaited = true;
     }
@@ -169,7 +175,7 @@ export class PrefixMirror<Value> {
     const readPage = async (part: KeyRange, options: PageOptions): Promise<RangePage> =>
       this.#client.rangePage(part, options);
     const { revision, items, more } = await readPage(range, { limit: 1, ...this.#call });
-    // It is made now, so that it knows to which cluster the revision belongs.
+    // Open the watch now, so that it records which cluster the revision belongs to.
     const watch = this.#client.watch(range, { startRevision: revision + 1, signal: this.#call.signal });
     const news = new Map<string, KeyValue | null>(Array.from(this.#entries.keys(), (key) => [key, null]));
     for await (const entry of more ? readPages(readPage, range, { revision, ...this.#call }) : items) {
@@ -232,7 +238,10 @@ export class PrefixMirror<Value> {
     }
   }
 
-  /** A member reports no progress to a watch that starts after its latest revision. Then only a read shows that nothing is new. */
+  /**
+   * Checks with a read that nothing has changed. A member sends no progress reports to a watch that starts after its
+   * latest revision.
+   */
   async #compareRevision(timeoutMs: number): Promise<void> {
     const { key } = toWireRange(this.#source.range);
     try {
@@ -262,7 +271,7 @@ function closed(): QuorateError {
   return new QuorateError('client-closed', 'the live value or its client was closed');
 }
 
-/** Revisions alone do not tell, because a restored cluster uses them again. */
+/** Compares lease and value too, because a restored cluster reuses revisions. */
 function isSame(entry: KeyValue, known: KeyValue | undefined): boolean {
   return (
     entry.modRevision === known?.modRevision &&
@@ -271,7 +280,7 @@ function isSame(entry: KeyValue, known: KeyValue | undefined): boolean {
   );
 }
 
-/** An entry shares the memory of its whole answer, which one long-lived key would keep. */
+/** Copies an entry, because a long-lived entry would otherwise keep the buffer of its whole response in memory. */
 function detached({ key, value, createRevision, modRevision, version, lease }: KeyValue): KeyValue {
   const bytes = { key: copyOf(key), value: copyOf(value) };
   return new KeyValue({ ...bytes, createRevision, modRevision, version, lease });

@@ -61,7 +61,10 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   readonly #batches: AsyncGenerator<WatchBatch, void, undefined>;
   readonly #target: Bytes | KeyRange;
   readonly #pool: WatchSource;
-  /** A signal of its own, because one signal with the listeners of many watches is slow, and warns of a leak. */
+  /**
+   * Each watch has its own linked signal, because a single signal with many listeners is slow and triggers a leak
+   * warning.
+   */
   #link: LinkedSignal | null = null;
   #ready: Promise<void> | null = null;
   #revision: number;
@@ -83,7 +86,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     if (patienceMs !== Number.POSITIVE_INFINITY) natural('patienceMs', patienceMs);
     this.#caller = pool.caller;
     this.#revision = Math.max(0, startRevision - 1);
-    // A given revision belongs to the cluster that the client has heard from last.
+    // Assume that `startRevision` belongs to the cluster that last answered this client.
     const { cluster, endpoints } = this.#caller.sender;
     const { clusterId, revision } = endpoints.lastSeen;
     const seen = {
@@ -96,7 +99,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     this.#target = target;
     this.#pool = pool;
     this.#batches = this.#run();
-    // A watch with a start revision misses nothing by waiting for its loop.
+    // A watch with a start revision can start lazily, when its loop begins, without missing events.
     if (startRevision !== 0) return;
     pool.start(this.#watcher);
     this.#followSignal();
