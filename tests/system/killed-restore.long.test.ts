@@ -69,7 +69,8 @@ test('a member whose restore was killed bootstraps nothing with empty peers, and
   {
     await using _a = await openMember(optionsOf('a'));
     await using _b = await openMember(optionsOf('b'));
-    await assert.rejects(openMember(optionsOf('c')), refusal);
+    for (const joins of [false, true])
+      await assert.rejects(openMember({ ...optionsOf('c'), joins }), refusal);
   }
   for (const name of ['a', 'b']) await restoreMember(optionsOf(name), { file });
   await using first = await openMember(optionsOf('a'));

@@ -8,6 +8,7 @@ import { discardFalseStart } from './joining/discard-false-start.ts';
 import { memberIdentity } from './joining/member-identity.ts';
 import { refuseLoneStart } from './joining/refuse-lone-start.ts';
 import { type Loss, replaceMember } from './joining/replace-member.ts';
+import { forgetReplacementRequest } from './joining/replacement-request.ts';
 import { withReplacement } from './log-damage.ts';
 import { restartAlone } from './recovery/restart-alone.ts';
 
@@ -26,7 +27,9 @@ export async function prepareData(
   if (loss !== null) return replaceMember(loss, { ...host, configuration: await initialMembers() });
   const options = { ...host, configuration };
   const { segmentMaxBytes } = logSizes(configuration);
-  await finishReplacement({ ...host, path: configuration.dataDir, segmentMaxBytes });
+  // The request was the old owner's, and must not bring the successor back after a removal.
+  if (await finishReplacement({ ...host, path: configuration.dataDir, segmentMaxBytes }))
+    forgetReplacementRequest(configuration.dataDir, host.logger);
   await discardFalseStart(options);
   const found = await DataDirectory.identityOf(host.fileSystem, configuration.dataDir);
   if (found === null) return;

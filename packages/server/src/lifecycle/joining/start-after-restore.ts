@@ -20,10 +20,9 @@ type Options = Omit<BootstrapOrJoinOptions, 'configuration'> & {
  */
 export async function startAfterUnfinishedRestore(options: Options): Promise<Joined | null> {
   const { configuration, fileSystem, logger } = options;
-  const { dataDir, startEmpty = false, initialClusterState } = configuration;
+  const { dataDir, startEmpty = false } = configuration;
   // Refuse before answering any peer. Empty peers would take the answer for consent to bootstrap an empty cluster.
-  if (!startEmpty && initialClusterState !== 'existing' && !(await findsCluster(options)))
-    throw refusal(dataDir);
+  if (!startEmpty && !(await findsCluster(options))) throw refusal(dataDir);
   const joined = await bootstrapOrJoin(options);
   if (joined === null && !startEmpty) throw refusal(dataDir);
   await removeScratchFolders(dataDir);
