@@ -242,3 +242,20 @@ test('a misspelt mode is refused, and unrelated options only give a warning', as
   }
   assert.equal(warn.mock.callCount(), 3);
 });
+
+test('an output whose state is in private fields is refused, because JSON would lose it', async () => {
+  class Count {
+    #value;
+    constructor(value) {
+      this.#value = value;
+    }
+    get value() {
+      return this.#value;
+    }
+  }
+  await using cluster = await openTestCluster({ members: 1, seed: 1 });
+  const schema = z.object({ value: z.number().default(0) }).transform(({ value }) => new Count(value));
+  await assert.rejects(cluster.client.values('', schema, output).put('a', { value: 5 }), {
+    code: 'invalid-value',
+  });
+});

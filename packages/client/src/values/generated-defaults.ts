@@ -120,11 +120,12 @@ async function generatedAmong(
   );
   if (steady.length === 0) return paths;
   const reads = await countReads(write, write.given);
+  const steadyNames = [...new Set(steady.map(nameOf))];
   const generated = new Set(
     await known.shared.generatedAmong({
       paths: steady,
-      // Two branches of a union may give a field the same value, although only one of them reads the clock.
-      keyOf: (path) => JSON.stringify([reads, path, fieldAt(output, path)]),
+      // Two branches of a union may give a field the same value, although only one of them reads the clock for it.
+      keyOf: (path) => JSON.stringify([reads, steadyNames, path, fieldAt(output, path)]),
       groupOf: (path) => (isDerived(known, path) ? undefined : nameOf(path)),
       classify: (open) => classify(write, open, known, reads),
       runMs,
