@@ -104,6 +104,8 @@ export type AccessPlan = {
   readonly changeMeanMs: number;
   /** The mean time that a user watches one range. */
   readonly watchMeanMs: number;
+  /** Whether the only changes are to disable and enable authentication. Default false. */
+  readonly onlyTogglesLogins?: boolean;
 };
 
 /** The processes that have scheduled a job of every second, and its rules. */

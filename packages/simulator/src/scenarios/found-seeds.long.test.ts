@@ -30,9 +30,3 @@ test('pipelined writes leave a deaf leader although their first copy has failed'
   assert.equal(figures.progress?.elections, 1);
   assert.match(trace.join('\n'), /one-way.*heard no quorum/s);
 });
-
-test('pipelined requests keep their order while logins are turned on and off', async () => {
-  const { violation, trace } = await runInThread(drawPlan(926000554, {}), 'detail');
-  assert.equal(violation, null, violation?.explanation);
-  assert.ok(trace.some((line) => /pipeline gets 401.*the login has ended/.test(line)));
-});

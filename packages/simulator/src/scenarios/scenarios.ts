@@ -19,6 +19,7 @@ import { outdatedDraft } from './outdated-draft.ts';
 import { overloadScenarios } from './overload.ts';
 import { overwrittenConfiguration } from './overwritten-configuration.ts';
 import { pausedLeader } from './paused-leader.ts';
+import { pipelinedLogins } from './pipelined-logins.ts';
 import { pipelinedWrites } from './pipelined-writes.ts';
 import { powerLossAfterRename } from './power-loss-after-rename.ts';
 import { revisionAfterPowerLoss } from './revision-after-power-loss.ts';
@@ -59,6 +60,7 @@ export const scenarios: readonly Scenario[] = [
   watchBacklog,
   writeProposedTwice,
   pipelinedWrites,
+  pipelinedLogins,
   ...unhealthyLeaderScenarios,
   ...steadyLeaderScenarios,
   leaderPriority,

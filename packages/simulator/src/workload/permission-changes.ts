@@ -16,6 +16,11 @@ const needless: ReadonlySet<QuorateErrorCode> = new Set([
   'permission-not-granted',
 ] as const);
 
+const toggleLogins: readonly Change[] = [
+  async (client) => client.authentication.disable(),
+  async (client) => client.authentication.enable(),
+];
+
 /**
  * Creates users, requires logins, and then takes permissions, roles and users away and gives them back. It retries each
  * change until it is made. Never resolves.
@@ -40,6 +45,7 @@ export async function changePermissions(
   // The user of plain HTTP comes after the others.
   const users = plan.users + (hasPlainUser ? 1 : 0);
   await make(firstChanges(users), 0);
+  while (plan.onlyTogglesLogins === true) await make(toggleLogins, plan.changeMeanMs);
   for (;;) {
     const isForPlainUser = hasPlainUser && random.chance(0.25);
     await make(isForPlainUser ? passwordChanges(plan.users) : drawChanges(random, users), plan.changeMeanMs);
@@ -91,7 +97,7 @@ function drawChanges(random: RandomStream, users: number): readonly Change[] {
     [async ({ users }) => users.remove(name), ...newUser({ name, password }, role)],
     // The same password ends the logins, too.
     [async ({ users }) => users.changePassword(name, password)],
-    [async (client) => client.authentication.disable(), async (client) => client.authentication.enable()],
+    toggleLogins,
   ]);
 }
 
