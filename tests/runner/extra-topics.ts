@@ -13,6 +13,11 @@ export type ExtraTopic = {
 export const rollingUpgradeFile = 'tests/system/rolling-upgrade.long.test.ts';
 
 const build = ['package.json', 'package-lock.json', 'bin/**', 'release/*.{ts,js,json}'];
+const sharedDirectory = [
+  'packages/cli/src/embedded/shared-*.ts',
+  'packages/client/src/transport/socket-address.ts',
+  'packages/server/src/lifecycle/directory-host.ts',
+];
 
 export const extraTopics: readonly ExtraTopic[] = [
   {
@@ -30,7 +35,7 @@ export const extraTopics: readonly ExtraTopic[] = [
       'deploy/{debian,executable}/**',
       'docs/getting-started/install.md',
       'tests/deploy/{boot-host.sh,private-host.ts}',
-      'tests/system/harness/{installed-package,first-steps,runtimes}.ts',
+      'tests/system/harness/{installed-package,first-steps,runtimes,shared-counter}.ts',
     ],
   },
   {
@@ -38,9 +43,19 @@ export const extraTopics: readonly ExtraTopic[] = [
     tests: ['tests/system/windows.long.test.ts'],
     sources: [
       ...build,
+      ...sharedDirectory,
       'packages/storage/src/{node-*,data-directory*,direct-file*}',
       'packages/cli/src/command-line/up/**',
       'tests/system/harness/wine.ts',
+    ],
+  },
+  {
+    name: 'PM2',
+    tests: ['tests/system/pm2.long.test.ts'],
+    sources: [
+      ...sharedDirectory,
+      'docs/guides/embedded-deployment.md',
+      'tests/system/harness/shared-counter.ts',
     ],
   },
   {

@@ -12,11 +12,6 @@ export const blocksNotRun = [
   ['docs/operating/containers.md', 'compose down', needsDocker],
   ['docs/operating/containers.md', '--profile five', needsDocker],
   ['docs/getting-started/install.md', 'apt install', needsRoot],
-  [
-    'docs/guides/embedded-deployment.md',
-    'pm2 start',
-    'needs PM2; nodejs-guide.long.test.ts runs web.mjs without it',
-  ],
   ['docs/operating/members.md', 'systemctl restart', needsRoot],
   ['docs/operating/console.md', 'proxy_pass', 'needs nginx'],
   ['examples/README.md', 'failover', 'runs until Ctrl-C; example-demos.test.ts runs it with --demo'],
