@@ -12,6 +12,7 @@ import { freePortRange, freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
 import { type InstalledPackage, installInto, packPackage } from './harness/installed-package.ts';
 import { runtime } from './harness/runtimes.ts';
+import { checkTwoCounters } from './harness/shared-counter.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { UpProcess } from './harness/up-process.ts';
 
@@ -137,6 +138,7 @@ test('a member whose package is removed still has its metrics, and says why it h
 
 test('openMember works on Bun', async () => {
   assert.equal(await steps.runExample(packed, 'bun'), 'hello\n');
+  await steps.shareStore(packed, 'bun');
 });
 
 describe('on Node.js 20', () => {
@@ -202,21 +204,33 @@ async function main(engine) {
 main(process.argv[2]).catch(({ message }) => console.log(message));
 `;
 
+const bundledCounter = `import { setTimeout as sleep } from 'node:timers/promises';
+import { openMember } from 'quorate';
+
+openMember({ dataDir: 'shared', shared: true }).then(async ({ client }) => {
+  for (;; await sleep(100)) console.log('visit', await client.increment('visits', 1, { timeoutMs: 120_000 }));
+});
+`;
+
 for (const format of ['esm', 'cjs']) {
   test(`a program that esbuild has bundled as ${format} runs without node_modules`, async () => {
     const { project } = await installInto(at(`esbuild-${format}`), [file, 'esbuild@0.28.2']);
-    await writeFile(join(project, 'program.mjs'), bundledProgram);
-    const name = format === 'esm' ? 'bundle.mjs' : 'bundle.cjs';
-    const flags = [
-      '--bundle',
-      '--platform=node',
-      `--format=${format}`,
-      `--outfile=${name}`,
-      '--log-level=warning',
-    ];
-    const built = await succeed('npx', ['esbuild', 'program.mjs', ...flags], { directory: project });
-    assert.equal(built.stderr, '');
-    await cp(join(project, name), at(format, name));
+    const bundle = async (stem: string, program: string): Promise<string> => {
+      await writeFile(join(project, 'program.mjs'), program);
+      const outfile = `${stem}.${format === 'esm' ? 'mjs' : 'cjs'}`;
+      const flags = [
+        '--bundle',
+        '--platform=node',
+        `--format=${format}`,
+        `--outfile=${outfile}`,
+        '--log-level=warning',
+      ];
+      const built = await succeed('npx', ['esbuild', 'program.mjs', ...flags], { directory: project });
+      assert.equal(built.stderr, '');
+      await cp(join(project, outfile), at(format, outfile));
+      return outfile;
+    };
+    const name = await bundle('bundle', bundledProgram);
     const run = async (place: string, engine: string): Promise<string> => {
       const url = `http://127.0.0.1:${(await freePorts(1)).join()}`;
       return (await succeed(process.execPath, [name, engine, url], { directory: place })).stdout;
@@ -227,5 +241,6 @@ for (const format of ['esm', 'cjs']) {
       /^the engine lmdb cannot be loaded: install the package lmdb/,
     );
     assert.equal(await run(project, 'lmdb'), '200\n');
+    await checkTwoCounters(at(format), [process.execPath, await bundle('counter', bundledCounter)]);
   });
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -37,6 +38,29 @@ const embeddingProgram = `
   console.log('c reads', (await members[2].client.get('color', call)).text());
   for (const member of members) await member.close();
 `;
+
+/** Counts in a shared store until Ctrl-C, and then closes its member and exits by itself. */
+const sharingProgram = `
+  import { setTimeout as sleep } from 'node:timers/promises';
+  import { openMember } from 'quorate';
+  let isStopping = false;
+  process.once('SIGINT', () => (isStopping = true));
+  const member = await openMember({ dataDir: 'shared data', shared: true });
+  while (!isStopping) {
+    console.log('visit', await member.client.increment('visits', 1, { timeoutMs: ${timeoutMs} }));
+    await sleep(100);
+  }
+  await member.close();
+`;
+
+function visitsOf({ output }: WindowsProcess): number[] {
+  return Array.from(output.matchAll(/visit (\d+)\n/g), ([, number]) => Number(number));
+}
+
+/** Waits for two more increments, because a host that has just ended may have answered the first. */
+async function countsOn(counter: WindowsProcess): Promise<void> {
+  await counter.sees(new RegExp(`^(visit \\d+\\n){${visitsOf(counter).length + 2}}`));
+}
 
 describe('the installed package on Windows, as Wine provides it', { skip }, () => {
   const parts = new AsyncDisposableStack();
@@ -121,5 +145,35 @@ describe('the installed package on Windows, as Wine provides it', { skip }, () =
     const ports = (await freePorts(3)).map(String);
     const output = await wine.start(['--no-warnings', 'embedding.mjs', ...ports]).ends();
     assert.match(output, /^(c has fetched a snapshot\n)+c reads blue\n$/);
+  });
+
+  test('processes share a store through a kill and a close of the host, and the command reaches it', async () => {
+    await writeFile(join(installed.project, 'sharing.mjs'), sharingProgram);
+    const start = async (): Promise<WindowsProcess> => {
+      const counter = wine.start(['--no-warnings', 'sharing.mjs']);
+      await countsOn(counter);
+      return counter;
+    };
+    const [first, second] = [await start(), await start()];
+    await first.kill();
+    await countsOn(second);
+    const third = await start();
+    second.pressCtrlC();
+    await second.ends();
+    await countsOn(third);
+
+    const flags = ['--endpoints=unix://shared data/sockets/client.sock', '--timeout=2m'];
+    await quorate('put', 'color', 'blue', ...flags).ends();
+    assert.match(await quorate('get', 'color', ...flags).ends(), /^blue/);
+    assert.match(await quorate('status', ...flags).ends(), /^default .* leader /m);
+    await quorate('snapshot', 'save', 'shared.snapshot', ...flags).ends();
+    third.pressCtrlC();
+    await third.ends();
+
+    const visits = [first, second, third].flatMap(visitsOf);
+    assert.equal(new Set(visits).size, visits.length, `a number was counted twice: ${visits.join()}`);
+    // Only the killed process can have made an increment that it did not print.
+    assert.ok(Math.max(...visits) <= visits.length + 1, `an increment took effect twice: ${visits.join()}`);
+    assert.ok(!existsSync(join(installed.project, 'shared data/sockets')));
   });
 });
