@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describeMachine } from '@quorate/bench';
+import { startEmbedded } from './embedded/embedded-cluster.ts';
+import { startShared } from './embedded/shared-store.ts';
+import { workloads } from './embedded/workloads.ts';
+import { integer, readFlags, UsageError } from './options.ts';
+import { measureSpeed, median } from './speed.ts';
+import { table } from './table.ts';
+
+const usage = `Usage: npm run bench:shared -- [options]
+
+Measures a shared store from a process that is not its host: the rates beside those of an unshared member in this process,
+and the pause when the host ends.
+
+Options:
+  --rounds <n>    how often each row is measured (default: 5)
+  --round-ms <n>  the length of a turn (default: 1000)
+  --help`;
+
+type Plan = { readonly rounds: number; readonly roundMs: number };
+
+const ends = [
+  ['kill -9', 'SIGKILL'],
+  ['close()', 'SIGTERM'],
+] as const;
+
+async function compareRates(directory: string, { rounds, roundMs }: Plan): Promise<string> {
+  await using shared = await startShared(join(directory, 'shared'));
+  await using unshared = await startEmbedded(directory, 'alone');
+  const rows: string[][] = [];
+  for (const { name, prepare } of workloads.filter((each) => ['puts', 'gets'].includes(each.name))) {
+    const [overSocket, direct] = [await prepare(shared.client), await prepare(unshared.client)];
+    for (const inFlight of [1, 100, 1_000]) {
+      const rates: [shared: number, unshared: number][] = [];
+      // The first round warms up.
+      for (let round = 0; round <= rounds; round += 1) {
+        rates.push([
+          (await measureSpeed(overSocket, inFlight, undefined, roundMs)).perSecond,
+          (await measureSpeed(direct, inFlight, undefined, roundMs)).perSecond,
+        ]);
+      }
+      rates.shift();
+      rows.push([
+        name,
+        String(inFlight),
+        median(rates.map(([rate]) => rate)).toFixed(0),
+        median(rates.map(([, rate]) => rate)).toFixed(0),
+        median(rates.map(([own, other]) => own / other)).toFixed(2),
+      ]);
+    }
+  }
+  return table(['', 'in flight', 'shared /s', 'unshared /s', 'ratio'], rows);
+}
+
+/** Each takeover has a new store and new processes. A process that has run a member before would start the next one faster. */
+async function measureTakeovers(directory: string, { rounds, roundMs }: Plan): Promise<string> {
+  const rows: string[][] = [];
+  for (const [name, signal] of ends) {
+    const pauses: number[] = [];
+    for (let round = 0; round < rounds; round += 1) {
+      const args = [join(directory, `${signal}-${round}`), signal, String(roundMs)];
+      const survivor = fork(join(import.meta.dirname, 'embedded/survivor.ts'), args);
+      survivor.on('message', (pauseMs) => pauses.push(Number(pauseMs)));
+      assert.equal((await once(survivor, 'close'))[0], 0, 'the process that takes over has failed');
+    }
+    const figures = [median(pauses), Math.min(...pauses), Math.max(...pauses)];
+    rows.push([name, ...figures.map((pauseMs) => pauseMs.toFixed(0))]);
+  }
+  return table(['host ends by', 'pause ms', 'least', 'most'], rows);
+}
+
+async function main(): Promise<void> {
+  const flags = readFlags(process.argv.slice(2), {
+    rounds: { type: 'string', default: '5' },
+    'round-ms': { type: 'string', default: '1000' },
+    help: { type: 'boolean', default: false },
+  });
+  if (flags.help) return console.log(usage);
+  const rounds = integer('rounds', flags.rounds, 1, 100);
+  const roundMs = integer('round-ms', flags['round-ms'], 100, 60_000);
+  const { cpu, node } = describeMachine();
+  console.log(`${cpu}, Node.js ${node}; one member\n`);
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
+  try {
+    console.log(`${await measureTakeovers(directory, { rounds, roundMs })}\n`);
+    console.log(await compareRates(directory, { rounds, roundMs }));
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+main().catch((error: unknown) => {
+  console.error(error instanceof UsageError ? `${error.message}\n\n${usage}` : error);
+  process.exitCode = 1;
+});
