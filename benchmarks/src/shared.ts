@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describeMachine } from '@quorate/bench';
+import { thisCheckout } from './comparison/built-quorate.ts';
 import { startEmbedded } from './embedded/embedded-cluster.ts';
 import { startShared } from './embedded/shared-store.ts';
 import { workloads } from './embedded/workloads.ts';
@@ -24,6 +25,7 @@ Options:
 
 type Plan = { readonly rounds: number; readonly roundMs: number };
 
+const survivorProgram = join(thisCheckout, 'benchmarks/src/embedded/survivor.ts');
 const ends = [
   ['kill -9', 'SIGKILL'],
   ['close()', 'SIGTERM'],
@@ -64,7 +66,7 @@ async function measureTakeovers(directory: string, { rounds, roundMs }: Plan): P
     const pauses: number[] = [];
     for (let round = 0; round < rounds; round += 1) {
       const args = [join(directory, `${signal}-${round}`), signal, String(roundMs)];
-      const survivor = fork(join(import.meta.dirname, 'embedded/survivor.ts'), args);
+      const survivor = fork(survivorProgram, args);
       survivor.on('message', (pauseMs) => pauses.push(Number(pauseMs)));
       assert.equal((await once(survivor, 'close'))[0], 0, 'the process that takes over has failed');
     }
