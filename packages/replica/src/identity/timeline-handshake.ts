@@ -39,7 +39,7 @@ export function connectWithTimeline(
   };
   const transport = connect(talking);
   return {
-    setPeers: (peers, settled) => transport.setPeers(peers, settled),
+    setPeers: (peers, committed) => transport.setPeers(peers, committed),
     send: (messages) => transport.send(messages),
     call: async (peer, request, call) => transport.call(peer, { ...request, history: own.claim }, call),
     close: async () => transport.close(),

@@ -7,11 +7,11 @@ export interface PeerTransport {
   /**
    * Sets the peers. Closes the connections to all other members, with their timers.
    *
-   * `settled` is the last configuration that is known to be committed, or null. An unknown caller is refused, and
+   * `committed` is the last configuration that is known to be committed, or null. An unknown caller is refused, and
    * learns its index. If the caller knows a later one, it may have been added since. If the peers confirm that, it is
    * accepted until this member has that configuration, too.
    */
-  setPeers(peers: readonly Peer[], settled: LoggedConfiguration | null): void;
+  setPeers(peers: readonly Peer[], committed: LoggedConfiguration | null): void;
   /**
    * Sends messages. Never blocks and never throws. Drops a message and reports `unreachable` if the peer's queue is
    * full or the peer is not connected. Returns the dropped messages, which no peer will ever get.

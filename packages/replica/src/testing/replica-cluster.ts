@@ -289,10 +289,10 @@ export class ReplicaCluster implements AsyncDisposable {
     const own: Mailbox = { events, calls, peers: new Set(), asOf: noIndex };
     this.#mailboxes.set(id, own);
     return {
-      setPeers: (peers, settled) => {
+      setPeers: (peers, committed) => {
         const before = own.peers;
         own.peers = new Set(peers.map((peer) => peer.id));
-        own.asOf = settled?.index ?? noIndex;
+        own.asOf = committed?.index ?? noIndex;
         // It greets its peers, and whoever it hangs up on calls again.
         for (const peer of own.peers) {
           this.#carry(id, peer, () => undefined);

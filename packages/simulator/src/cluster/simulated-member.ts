@@ -210,14 +210,14 @@ export class SimulatedMember {
   describe(): Description | null {
     const { store = null, log = null, core, endpoint } = this.#process ?? {};
     if (store === null || log === null) return null;
-    const settled = core?.committedConfiguration ?? null;
+    const committed = core?.committedConfiguration ?? null;
     const started = [...store.memberAttributes().keys()].map(toMemberId);
     const hasReadLog = store.appliedIndex >= Math.min(log.recovered.lastIndex, log.lastIndex);
     return {
       clusterId: this.#parts.owner?.clusterId ?? clusterId,
-      settled,
+      committed,
       started,
-      isIncomplete: settled === null || !hasReadLog,
+      isIncomplete: committed === null || !hasReadLog,
       history: endpoint ? timelineHandshakeOf(endpoint.events)?.claim() : undefined,
     };
   }

@@ -53,10 +53,12 @@ export class SimulatedStartPeers implements StartPeers {
   async ask(url: string): Promise<Asked> {
     const description =
       url === urlOfHost(this.#parts.host) ? null : await this.#call(url, async (host) => host.describe());
-    return description === null ? { url, problem: 'no answer', isUnknown: false } : { url, description };
+    return description === null
+      ? { url, problem: 'no answer', rejectsCertificate: false }
+      : { url, description };
   }
 
-  async apply(url: string | undefined, admission: Admission): Promise<MemberId> {
+  async requestAdmission(url: string | undefined, admission: Admission): Promise<MemberId> {
     assert(url !== undefined, 'simulated members know every certificate');
     const answer = await this.#call(url, async ({ replica, release }) => {
       if (replica === null || release === 'old') return null;

@@ -35,7 +35,7 @@ export async function returnWipedHost(parts: WipedHostParts): Promise<void> {
   for (;;) {
     const outcome = await runProcess(parts, {
       ...{ name, peerUrl: urlOfHost(host), ids, isListed },
-      ...{ state: 'auto', hasSecret: true, canApply: true, waitsForBackup: false },
+      ...{ state: 'auto', hasSecret: true, canRequestAdmission: true, waitsForBackup: false },
       listed: cluster.members.map(({ identity }) => urlOfHost(identity.host)),
       directory: isDamaged
         ? { kind: 'unusable', owner: { ...ids, ...(history && { history }) } }
@@ -78,7 +78,7 @@ async function runProcess(
   return runStart(settings, {
     peers: {
       port: peers.port,
-      apply: async (url, admission) => peers.apply(url, admission),
+      requestAdmission: async (url, admission) => peers.requestAdmission(url, admission),
       ask: async (url) => {
         // Each round asks the process's own URL once.
         if (url === settings.peerUrl && random.chance(0.1)) stop.abort();

@@ -38,7 +38,7 @@ export class SimulatedTransport implements PeerTransport, WireEnd {
   readonly #calls: PeerCalls;
   readonly #talk: VersionTalk | undefined;
   #connections = new Map<MemberId, Connection>();
-  #settled: LoggedConfiguration | null = null;
+  #committed: LoggedConfiguration | null = null;
   /** Members that know a later configuration than this process. They may be peers in that configuration. */
   readonly #guests = new Map<MemberId, LogIndex>();
   #closed = false;
@@ -61,14 +61,14 @@ export class SimulatedTransport implements PeerTransport, WireEnd {
   }
 
   get asOf(): LogIndex {
-    return this.#settled?.index ?? noIndex;
+    return this.#committed?.index ?? noIndex;
   }
 
-  setPeers(peers: readonly Peer[], settled: LoggedConfiguration | null): void {
+  setPeers(peers: readonly Peer[], committed: LoggedConfiguration | null): void {
     if (this.#closed) {
       return;
     }
-    this.#settled = settled;
+    this.#committed = committed;
     const next = new Map<MemberId, Connection>();
     for (const peer of peers) {
       next.set(peer.id, this.#connections.get(peer.id) ?? this.#network.open(peer));

@@ -222,7 +222,7 @@ export class SlipHost implements AskedHost {
       listed: setup.initialMembers.filter((each) => each.host !== host).map((each) => urlOfHost(each.host)),
       state: isReplacement ? 'existing' : 'new',
       hasSecret: isReplacement || !slips.isToldNew,
-      canApply: isReplacement || slips.replacesItself,
+      canRequestAdmission: isReplacement || slips.replacesItself,
       waitsForBackup: slips.waitsForBackup === true,
       directory: owner === null ? { kind: 'empty' } : { kind: 'unusable', owner },
     };
@@ -313,7 +313,7 @@ function isDiskError(error: unknown): error is Error {
 }
 
 function withoutMember(clusterId: bigint, hasData: boolean): Description {
-  return { clusterId, settled: null, started: [], isIncomplete: hasData };
+  return { clusterId, committed: null, started: [], isIncomplete: hasData };
 }
 
 /** The failures after which a server replaces its member. */

@@ -15,7 +15,7 @@ export type Description = {
   /** The member that answers. It may be reached at another URL than that in its configuration. */
   readonly memberId?: MemberId;
   /** Its last committed configuration, or null if it has none yet. */
-  readonly settled: LoggedConfiguration | null;
+  readonly committed: LoggedConfiguration | null;
   /** The members that are known to have run. */
   readonly started: readonly MemberId[];
   /** Whether it has data that it has not read, or cannot read, so that `started` may lack members. False from earlier releases. */
@@ -32,18 +32,22 @@ export type Description = {
   readonly tokenHash?: bigint | undefined;
 };
 
-/** `isUnknown`: a member runs there, and knows no member for the caller's certificate. */
-export type NoAnswer = { readonly url: string; readonly problem: Wording; readonly isUnknown: boolean };
+/** `rejectsCertificate`: a member runs there, and knows no member for the caller's certificate. */
+export type NoAnswer = {
+  readonly url: string;
+  readonly problem: Wording;
+  readonly rejectsCertificate: boolean;
+};
 export type Asked = NoAnswer | { readonly url: string; readonly description: Description };
 
-export type Running = Description & { readonly url: string; readonly settled: LoggedConfiguration };
+export type Running = Description & { readonly url: string; readonly committed: LoggedConfiguration };
 
 /** The answers of running members, the latest configuration first. */
 export function runningOf(asked: readonly Asked[]): readonly Running[] {
   return asked
     .flatMap((each) => ('description' in each ? [{ ...each.description, url: each.url }] : []))
-    .filter((each): each is Running => each.settled !== null)
-    .toSorted((left, right) => right.settled.index - left.settled.index);
+    .filter((each): each is Running => each.committed !== null)
+    .toSorted((left, right) => right.committed.index - left.committed.index);
 }
 
 export function hasUrl(urls: readonly string[], url: string): boolean {
@@ -59,16 +63,16 @@ export type OwnEntry = {
   readonly hasStarted: boolean;
 };
 
-export function findOwn({ settled, started }: Description, peerUrl: string): OwnEntry | null {
-  const address = settled?.configuration.addresses.find(({ peerUrls }) => hasUrl(peerUrls, peerUrl));
-  if (settled === null || address === undefined) return null;
+export function findOwn({ committed, started }: Description, peerUrl: string): OwnEntry | null {
+  const address = committed?.configuration.addresses.find(({ peerUrls }) => hasUrl(peerUrls, peerUrl));
+  if (committed === null || address === undefined) return null;
   return {
     address,
-    peers: settled.configuration.addresses
+    peers: committed.configuration.addresses
       .filter(({ id }) => id !== address.id)
       .map(({ id, peerUrls }) => ({ id, urls: peerUrls })),
-    index: settled.index,
-    isVoter: isVoter(settled.configuration, address.id),
+    index: committed.index,
+    isVoter: isVoter(committed.configuration, address.id),
     hasStarted: started.includes(address.id),
   };
 }

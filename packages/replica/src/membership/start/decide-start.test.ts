@@ -8,13 +8,13 @@ import type { StartFacts } from './start-facts.ts';
 const at = (id: bigint, url: string): MemberAddress => ({ id: toMemberId(id), name: url, peerUrls: [url] });
 const [a, b, c, successor] = [at(1n, 'a'), at(2n, 'b'), at(3n, 'c'), at(4n, 'a')];
 const ids = { clusterId: 7n, memberId: a.id };
-const empty: Description = { clusterId: 7n, settled: null, started: [], isIncomplete: false };
+const empty: Description = { clusterId: 7n, committed: null, started: [], isIncomplete: false };
 
 function running(voting: MemberAddress[], learning: MemberAddress[] = []): Description {
   const [voters, learners] = [voting.map(({ id }) => id), learning.map(({ id }) => id)];
   const addresses = [...voting, ...learning];
   const configuration = { voters, learners, outgoingVoters: [], learnersNext: [], addresses };
-  return { ...empty, started: voters, settled: { index: toLogIndex(5), configuration } };
+  return { ...empty, started: voters, committed: { index: toLogIndex(5), configuration } };
 }
 
 /** By default, an empty member with a secret that has listened for long enough, and has no backups. A listed member without an answer is silent. */
@@ -29,13 +29,15 @@ function decide(answers: Record<string, Description>, more: Partial<StartFacts> 
       isListed: true,
       state: 'new',
       hasSecret: true,
-      canApply: true,
+      canRequestAdmission: true,
     },
     ...{ directory: { kind: 'empty' }, limits: defaultStartLimits, waitsForBackup: false, searches: [] },
     ...{ admittedAs: null, isAdded: false, refusedInRound: null, others, atOwnUrl: null, heardOf: 0 },
     ...{ round: 7, listenedMs: 3000, elapsedMs: 3000 },
     asked: [...new Set([...others, ...Object.keys(answers)])].map((url) =>
-      answers[url] ? { url, description: answers[url] } : { url, problem: 'silent', isUnknown: false },
+      answers[url]
+        ? { url, description: answers[url] }
+        : { url, problem: 'silent', rejectsCertificate: false },
     ),
     ...more,
   });
@@ -44,7 +46,7 @@ function decide(answers: Record<string, Description>, more: Partial<StartFacts> 
     const remembered = Object.entries(decision.remember ?? {}).map(([name, value]) => `${name} ${value}`);
     return ['wait', ...remembered].join(', ');
   }
-  if (decision.kind !== 'apply') return decision.kind;
+  if (decision.kind !== 'request-admission') return decision.kind;
   return `${decision.admission.becomesVoter ? 'voter' : 'learner'} for ${decision.admission.replaces}`;
 }
 
@@ -103,10 +105,10 @@ test('unusable data is replaced only by its own timeline', () => {
 });
 
 test('an initial member without data joins the restored cluster that lists it', () => {
-  const { configuration } = running([a, b, c]).settled!;
-  const settled = { index: toLogIndex(1), configuration };
-  const restored = { ...empty, clusterId: 8n, settled, restoredFrom: [7n], history: unnamed };
-  const loading = { ...restored, settled: null, isIncomplete: true, history: undefined };
+  const { configuration } = running([a, b, c]).committed!;
+  const committed = { index: toLogIndex(1), configuration };
+  const restored = { ...empty, clusterId: 8n, committed, restoredFrom: [7n], history: unnamed };
+  const loading = { ...restored, committed: null, isIncomplete: true, history: undefined };
   const joined = { ...loading, history: unnamed };
   assert.equal(decide({ b: restored, c: empty }), 'join');
   assert.equal(decide({ b: restored, c: joined }), 'join');
@@ -136,7 +138,7 @@ test('a member that is told to be new bootstraps nothing beside a cluster that a
   );
   const history = { id: 5n, index: 3, isCommitted: true, durableCommit: 3 };
   assert.equal(decide({ b: { ...waiting, history } }, told), 'clusters-differ');
-  const asked = [{ url: 'b', problem: 'unknown certificate', isUnknown: true }];
+  const asked = [{ url: 'b', problem: 'unknown certificate', rejectsCertificate: true }];
   assert.equal(decide({}, { ...told, asked }), 'not-added');
 
   assert.equal(decide({ b: other(running([b], [successor])) }, told), 'join');
@@ -154,7 +156,7 @@ test('an initial member joins a restored cluster whose members have their config
     restoredFrom: [7n],
     history: history(1n),
   };
-  const changed = { ...restored, settled: running([successor, b, c]).settled };
+  const changed = { ...restored, committed: running([successor, b, c]).committed };
   assert.equal(decide({ b: restored, c: restored }), 'join');
   assert.equal(decide({ b: restored }, told), 'join');
   assert.equal(decide({ b: changed, c: changed }), 'voter for 4');
@@ -210,9 +212,19 @@ for (const [rule, answers, facts, expected] of [
   ],
   ['two timelines answer', { b: named(1n), c: named(2n) }, {}, 'wait'],
   ['the cluster lacks it', { b: without }, {}, 'voter for null'],
-  ['the cluster lacks it, and it cannot apply', { b: without }, { canApply: false }, 'not-added'],
+  [
+    'the cluster lacks it, and it cannot request admission',
+    { b: without },
+    { canRequestAdmission: false },
+    'not-added',
+  ],
   ['it has run before', { b: cluster }, {}, 'voter for 1'],
-  ['it has run before, and cannot apply', { b: cluster }, { canApply: false }, 'already-started'],
+  [
+    'it has run before, and cannot request admission',
+    { b: cluster },
+    { canRequestAdmission: false },
+    'already-started',
+  ],
   ['a majority confirms its admission', { b: added }, { admittedAs: successor.id }, 'join'],
   ['a restored cluster lists it', { b: restored, c: empty }, {}, 'join'],
   ['new: all have answered', allEmpty, { ...told, ...early }, 'bootstrap'],

@@ -60,7 +60,7 @@ type Seeker = StartFacts & {
 export function decideStart(facts: StartFacts): StartDecision {
   const { directory, ids, isListed, state } = facts;
   if (directory.kind === 'lone') return decideForLone(facts);
-  const believed = believedState(facts);
+  const believed = effectiveState(facts);
   // A list from DNS has this member under another name.
   const mayBootstrap =
     believed === 'auto' ? directory.kind === 'empty' && state !== 'existing' && isListed : believed === 'new';
@@ -89,7 +89,7 @@ export function decideLateBackup(facts: LateFacts): 'raise-alarm' | 'fail-doctor
  * Without a secret, an empty member believes the state `existing`, and `new` until a cluster has added it. It then never asks to be
  * added. If it has run before, the others tell it when it connects (docs/decisions/0016). Any other member finds out.
  */
-export function believedState({
+export function effectiveState({
   directory,
   hasSecret,
   state,
@@ -102,7 +102,9 @@ export function believedState({
 /** The others join this member if they have no cluster of their own. A silent one may have one, so it waits. */
 function decideForLone({ asked }: StartFacts): StartDecision {
   const rival = asked.find((each) =>
-    'problem' in each ? each.isUnknown : each.description.settled !== null || each.description.isIncomplete,
+    'problem' in each
+      ? each.rejectsCertificate
+      : each.description.committed !== null || each.description.isIncomplete,
   );
   if (rival !== undefined) return refuse('runs-alone', `${rival.url} has data of its own`);
   const silent = silentOf(asked);
@@ -129,7 +131,7 @@ function decideWithoutData(seeker: Seeker): StartDecision {
   const running = runningOf(asked);
   if (believed !== 'new') {
     const decision = decideAmong(seeker, running);
-    return decision.kind === 'apply'
+    return decision.kind === 'request-admission'
       ? (findObstacleToApply(seeker, decision.admission) ?? decision)
       : decision;
   }
@@ -144,7 +146,7 @@ function decideWithoutData(seeker: Seeker): StartDecision {
 function limitWait(facts: StartFacts, decision: StartDecision & { kind: 'wait' }): StartDecision {
   const { round, refusedInRound, limits } = facts;
   const { reason } = decision;
-  const mustJoin = believedState(facts) === 'existing';
+  const mustJoin = effectiveState(facts) === 'existing';
   if (reason !== null && mustJoin && round >= limits.roundsMax) {
     return refuse(
       'cluster-unreachable',
@@ -161,16 +163,16 @@ function limitWait(facts: StartFacts, decision: StartDecision & { kind: 'wait' }
 
 /** Whether another process with data answers at this member's own URL. The cluster would replace a healthy member. */
 function isTaken(own: Asked): boolean {
-  if ('problem' in own) return own.isUnknown;
+  if ('problem' in own) return own.rejectsCertificate;
   const { description, url } = own;
   return description.isIncomplete || findOwn(description, url)?.address.id === description.memberId;
 }
 
 function findObstacleToApply(
-  { believed, canApply, asked }: Seeker,
+  { believed, canRequestAdmission, asked }: Seeker,
   { name, peerUrl, replaces }: Admission,
 ): StartDecision | null {
-  if (believed === 'auto' && canApply) return null;
+  if (believed === 'auto' && canRequestAdmission) return null;
   if (replaces !== null) return hasRunBefore(replaces);
   const silent = silentOf(asked);
   if (believed === 'existing' && silent.length > 0)
@@ -185,9 +187,9 @@ export function mustBeAdded(name: string, peerUrl: string): Wording {
 /** The others on its list may be new too, and a majority of that list. So it bootstraps nothing beside a cluster that answers. */
 function decideForNew(seeker: Seeker, running: readonly Running[]): StartDecision {
   const { initialMember, name, peerUrl, asked } = seeker;
-  const isOwn = ({ clusterId, settled }: Running): boolean =>
+  const isOwn = ({ clusterId, committed }: Running): boolean =>
     clusterId === initialMember?.clusterId &&
-    settled.configuration.addresses.some(({ id }) => id === initialMember.memberId);
+    committed.configuration.addresses.some(({ id }) => id === initialMember.memberId);
   if (hasBegun(seeker, running.filter(isOwn))) return bootstrapLate(seeker);
   const list = setting('initial-cluster');
   const notAdded = (url: string, or: Wording = ''): StartDecision =>
@@ -206,10 +208,10 @@ function decideForNew(seeker: Seeker, running: readonly Running[]): StartDecisio
   if (latest === undefined) {
     for (const each of asked) {
       if ('problem' in each) {
-        if (each.isUnknown)
+        if (each.rejectsCertificate)
           return notAdded(each.url, advice` (or ${setting('peer-cert-file')} is not for that URL)`);
       } else if (
-        each.description.settled === null &&
+        each.description.committed === null &&
         each.description.isIncomplete &&
         each.description.clusterId !== initialMember?.clusterId
       ) {
@@ -221,7 +223,7 @@ function decideForNew(seeker: Seeker, running: readonly Running[]): StartDecisio
   }
   const decision = decideAmong({ ...seeker, initialMember: null, believed: 'existing' }, others);
   if (decision.kind === 'wait') return { ...decision, remember: { isAdded: true } };
-  if (decision.kind !== 'apply') return decision;
+  if (decision.kind !== 'request-admission') return decision;
   const { replaces } = decision.admission;
   if (replaces === null) return notAdded(latest.url);
   if (others.some(({ started }) => started.includes(replaces))) return hasRunBefore(replaces);
@@ -245,18 +247,18 @@ function decideAmong(seeker: Seeker, running: readonly Running[]): StartDecision
   const [latest] = running;
   const apply = (replaces: MemberId | null, becomesVoter = true): StartDecision => {
     const urls = running.map(({ url }) => url);
-    return { kind: 'apply', admission: { name, peerUrl, replaces, becomesVoter }, urls };
+    return { kind: 'request-admission', admission: { name, peerUrl, replaces, becomesVoter }, urls };
   };
   if (latest === undefined) {
-    return asked.some((each) => 'isUnknown' in each && each.isUnknown)
+    return asked.some((each) => 'rejectsCertificate' in each && each.rejectsCertificate)
       ? apply(null)
       : bootstrapIfAllAgree(seeker, 0);
   }
   const decided = findConflict(latest, running, seeker) ?? joinRestored(seeker, running);
   if (decided !== null) return decided;
-  const { clusterId, settled } = latest;
+  const { clusterId, committed } = latest;
   const own = findOwn(latest, peerUrl);
-  const old = settled.configuration.addresses.find(({ id }) => id === former?.memberId);
+  const old = committed.configuration.addresses.find(({ id }) => id === former?.memberId);
   if (old !== undefined && old.id !== own?.address.id) {
     const id = formatMemberId(old.id);
     return wait(
@@ -267,7 +269,7 @@ function decideAmong(seeker: Seeker, running: readonly Running[]): StartDecision
   const { id, name: addedAs, becomesVoter = false } = own.address;
   const hasRun = old !== undefined || running.some(({ started }) => started.includes(id));
   if (!hasRun && id === initialMember?.memberId && clusterId === initialMember.clusterId) {
-    return bootstrapIfAllAgree(seeker, settled.index);
+    return bootstrapIfAllAgree(seeker, committed.index);
   }
   // An admission adds a name. The process that asked for it may have acknowledged entries without being published.
   const isOfOtherProcess = addedAs !== '' && id !== seeker.admittedAs && seeker.believed !== 'existing';
@@ -277,7 +279,7 @@ function decideAmong(seeker: Seeker, running: readonly Running[]): StartDecision
     return refuse('not-added', reason);
   }
   // A single member may lag behind, and not know that this one has voted and has lost its data since.
-  const { voters, addresses } = settled.configuration;
+  const { voters, addresses } = committed.configuration;
   const confirms = ({ id: voter, peerUrls }: MemberAddress): boolean => {
     const answer = running.find(({ url, memberId }) => memberId === voter || hasUrl(peerUrls, url));
     return (
@@ -302,15 +304,15 @@ function joinRestored(seeker: Seeker, running: readonly Running[]): StartDecisio
   // A configuration that comes from a snapshot has the index of that snapshot, so a higher index need not mean a change.
   const listsInitialMember = (each: Running): boolean =>
     findOwn(each, seeker.peerUrl)?.address.id === id &&
-    (id === seeker.initialMember?.memberId || each.settled.index === bootstrapIndex);
+    (id === seeker.initialMember?.memberId || each.committed.index === bootstrapIndex);
   const isKnown = running.some((each) => each.started.includes(id) || !listsInitialMember(each));
   // A leader of an earlier release would send its log, which lacks the restored state.
   const hasOldRelease = running.some(({ history }) => history === undefined);
   if (isKnown || hasOldRelease || findConflict(restored, running, seeker) !== null) return null;
   const obstacles = seeker.asked.flatMap((each) => {
     if ('problem' in each) return [problemOf(each)];
-    const { isIncomplete, settled, history, clusterId } = each.description;
-    const hasJustJoined = settled === null && history?.id === 0n && clusterId === restored.clusterId;
+    const { isIncomplete, committed, history, clusterId } = each.description;
+    const hasJustJoined = committed === null && history?.id === 0n && clusterId === restored.clusterId;
     return isIncomplete && !hasJustJoined ? [unread(each.url)] : [];
   });
   if (obstacles.length > 0 && seeker.believed !== 'new') {
@@ -339,8 +341,8 @@ function joinedAs(own: OwnEntry, { clusterId }: Running, running: readonly Runni
   };
 }
 
-function isLoadingRestore({ settled, restoredFrom, history }: Description): boolean {
-  return settled === null && restoredFrom !== undefined && history === undefined;
+function isLoadingRestore({ committed, restoredFrom, history }: Description): boolean {
+  return committed === null && restoredFrom !== undefined && history === undefined;
 }
 
 function findConflict(latest: Running, running: readonly Running[], seeker: Seeker): StartDecision | null {
@@ -512,7 +514,7 @@ function hasListened({ listenedMs, limits }: StartFacts): boolean {
 }
 
 function silentOf(asked: readonly Asked[]): readonly Wording[] {
-  return asked.flatMap((each) => ('problem' in each && !each.isUnknown ? [problemOf(each)] : []));
+  return asked.flatMap((each) => ('problem' in each && !each.rejectsCertificate ? [problemOf(each)] : []));
 }
 
 function problemOf({ url, problem }: NoAnswer): Wording {

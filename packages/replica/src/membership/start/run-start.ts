@@ -7,7 +7,7 @@ import type { Admission } from '../admission.ts';
 import { type Asked, hasUrl, runningOf } from './answers.ts';
 import { BackupSearches } from './backup-searches.ts';
 import type { BootstrapGuard } from './bootstrap-guard.ts';
-import { believedState, decideStart } from './decide-start.ts';
+import { effectiveState, decideStart } from './decide-start.ts';
 import type { StartDecision, StartFacts, StartMemory, StartOutcome, StartSettings } from './start-facts.ts';
 
 /** The other members, as a process that has no member yet reaches them. */
@@ -22,7 +22,7 @@ export interface StartPeers {
   /** Resolves within a time limit, and never rejects. */
   ask(url: string): Promise<Asked>;
   /** Has the cluster add this process, by the member at `url` if any runs. Resolves with the new id if that is known, or rejects. */
-  apply(url: string | undefined, admission: Admission): Promise<MemberId | null>;
+  requestAdmission(url: string | undefined, admission: Admission): Promise<MemberId | null>;
 }
 
 export type StartHost = {
@@ -57,7 +57,7 @@ export async function runStart(settings: StartSettings, host: StartHost): Promis
     if (signal?.aborted === true) return null;
     const decision = decide();
     // Initial members that are started together must not lose time.
-    const isGathering = believedState(known) === 'new' && elapsedMs() < gatherMs;
+    const isGathering = effectiveState(known) === 'new' && elapsedMs() < gatherMs;
     switch (decision.kind) {
       case 'open':
         logger.info({ resolved: 'joining' }, 'the other members have no data, and will join this one');
@@ -71,9 +71,9 @@ export async function runStart(settings: StartSettings, host: StartHost): Promis
         return decision;
       case 'refuse':
         return decision;
-      case 'apply':
+      case 'request-admission':
         try {
-          memory = { ...memory, admittedAs: await apply(decision, known, host) };
+          memory = { ...memory, admittedAs: await requestAdmission(decision, known, host) };
         } catch (error) {
           if (!isError(error)) throw error;
           report(advice`the cluster cannot add this member yet, will keep trying: ${adviceOf(error)}`);
@@ -104,11 +104,11 @@ async function askAround(
     return { others: listed, asked: await askAll(listed), atOwnUrl: null, heardOf };
   const others = [...new Set([...listed, ...greeters])].filter((url) => url !== peerUrl);
   const [own, asked] = await Promise.all([
-    believedState(known) === 'auto' ? peers.ask(peerUrl) : null,
+    effectiveState(known) === 'auto' ? peers.ask(peerUrl) : null,
     askAll(others),
   ]);
   const running = runningOf(asked);
-  const further = (running[0]?.settled.configuration.addresses ?? [])
+  const further = (running[0]?.committed.configuration.addresses ?? [])
     .filter(({ id }) => !running.some(({ memberId }) => memberId === id))
     .filter(({ peerUrls }) => !peerUrls.some((url) => hasUrl([peerUrl, ...others], url)))
     .flatMap(({ peerUrls }) => peerUrls.slice(0, 1));
@@ -116,8 +116,8 @@ async function askAround(
   return { others, asked: [...asked, ...(await askAll(further))], atOwnUrl: isSelf ? null : own, heardOf };
 }
 
-async function apply(
-  { admission, urls }: StartDecision & { kind: 'apply' },
+async function requestAdmission(
+  { admission, urls }: StartDecision & { kind: 'request-admission' },
   { round, limits }: Pick<StartFacts, 'round' | 'limits'>,
   { peers, clock, logger, onWaiting }: StartHost,
 ): Promise<MemberId | null> {
@@ -125,7 +125,9 @@ async function apply(
     onWaiting?.('waiting for the cluster to add this member, which needs a running majority of the voters'),
   );
   // The members take turns, because one may be cut off from the leader.
-  const id = await peers.apply(urls[(round - 1) % urls.length], admission).finally(() => slow.cancel());
+  const id = await peers
+    .requestAdmission(urls[(round - 1) % urls.length], admission)
+    .finally(() => slow.cancel());
   const instead = admission.replaces === null ? '' : ` in place of ${formatMemberId(admission.replaces)}`;
   logger.info({}, `the cluster has added this member${instead}`);
   return id;

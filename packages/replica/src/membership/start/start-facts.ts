@@ -24,7 +24,7 @@ export type StartSettings = {
   readonly state: 'new' | 'existing' | 'auto';
   readonly hasSecret: boolean;
   /** Whether it has a way to ask the cluster to add it. */
-  readonly canApply: boolean;
+  readonly canRequestAdmission: boolean;
   /** The hash of the token that it was given. Default: it was given none, and joins a cluster with any token. */
   readonly tokenHash?: bigint | undefined;
   readonly waitsForBackup: boolean;
@@ -132,6 +132,6 @@ export type StartDecision =
   | StartOutcome
   | { readonly kind: 'search-backups' }
   /** One of the members at `urls` must admit it first. */
-  | { readonly kind: 'apply'; readonly admission: Admission; readonly urls: readonly string[] }
+  | { readonly kind: 'request-admission'; readonly admission: Admission; readonly urls: readonly string[] }
   /** A short wait that is part of a usual start has no reason. */
   | { readonly kind: 'wait'; readonly reason: Wording | null; readonly remember?: Partial<StartMemory> };

@@ -22,6 +22,6 @@ export async function ask(
     return { url, description: await inquire(url, { links, clock, timeoutMs, signal }) };
   } catch (error) {
     const problem = isError(error) ? adviceOf(error) : String(error);
-    return { url, problem, isUnknown: error instanceof ForeignCertificate };
+    return { url, problem, rejectsCertificate: error instanceof ForeignCertificate };
   }
 }

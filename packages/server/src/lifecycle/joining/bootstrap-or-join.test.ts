@@ -69,9 +69,9 @@ async function running(usualId: bigint, reply: () => Reply | null): Promise<stri
       clusterId = usualId,
       memberId = toMemberId(1n),
     } = known;
-    const settled = configuration && { index: toLogIndex(7), configuration };
+    const committed = configuration && { index: toLogIndex(7), configuration };
     const description: ClusterDescription = {
-      ...{ clusterId, memberId, settled, started, isOwnGreeting: null, isIncomplete },
+      ...{ clusterId, memberId, committed, started, isOwnGreeting: null, isIncomplete },
     };
     socket.end(encodeFrame('inquiry-reply', encodeDescription(description)));
   });

@@ -19,7 +19,7 @@ import { NewMemberAnswers } from '../../network/peer/new-member-answers.ts';
 import type { PeerLinks } from '../../network/peer/peer-links.ts';
 import { ServerError } from '../../server-error.ts';
 import { ask } from './ask-member.ts';
-import { applyToPeer } from './peer-admission.ts';
+import { requestAdmissionFromPeer } from './peer-admission.ts';
 import { type SecretUse, showsSecret } from './shows-secret.ts';
 
 /** How a program takes part when its member joins by itself. */
@@ -48,7 +48,7 @@ export type BootstrapOrJoinOptions = JoiningHooks & {
   /** Set if the directory has data with which the member cannot run. Such a member never bootstraps a cluster. */
   readonly unusable?: { readonly failure: Error; readonly owner: Identity | null };
   /** Awaited before each request to be added. If it rejects, that request is not sent. */
-  readonly beforeApplying?: () => Promise<void>;
+  readonly beforeAdmissionRequest?: () => Promise<void>;
   /** Other new members ask here. */
   readonly peerListener: Pick<Listener, 'serve'>;
   readonly links: PeerLinks;
@@ -89,15 +89,15 @@ export async function startOverNetwork(
   const peers: StartPeers = {
     port,
     ask: async (url) => ask(url, options, settings.limits),
-    apply: async (url, admission) => {
+    requestAdmission: async (url, admission) => {
       const { name, peerUrl, replaces } = admission;
-      await options.beforeApplying?.();
+      await options.beforeAdmissionRequest?.();
       if (admit !== undefined) {
         await admit(peerUrl, replaces);
         return null;
       }
       if (url === undefined) throw new ServerError('not-added', mustBeAdded(name, peerUrl));
-      return applyToPeer(url, { ...admission, applicant: port.id }, options);
+      return requestAdmissionFromPeer(url, { ...admission, applicant: port.id }, options);
     },
   };
   const outcome = await runStart(settings, { ...options, peers });
@@ -122,7 +122,7 @@ function settingsOf(directory: StartSettings['directory'], options: BootstrapOrJ
     ...(isAlone ? { listed: [], state: 'new' } : { listed, state }),
     isListed: listed.length < initialCluster.length,
     hasSecret: showsSecret(configuration),
-    canApply: admitsItself(options),
+    canRequestAdmission: admitsItself(options),
     tokenHash: configuration.hasGivenToken === true ? tokenHashOf(initialClusterToken) : undefined,
     waitsForBackup: configuration.waitForBackup === true,
     limits: { ...defaultStartLimits, ...options.limits },

@@ -43,11 +43,11 @@ function description(
   current: Configuration,
   more: Partial<ClusterDescription> = {},
 ): ClusterDescription {
-  const settled = { index: toLogIndex(index), configuration: current };
+  const committed = { index: toLogIndex(index), configuration: current };
   return {
     clusterId: 0xc1n,
     memberId: n1,
-    settled,
+    committed,
     started: [n1],
     isOwnGreeting: null,
     isIncomplete: false,

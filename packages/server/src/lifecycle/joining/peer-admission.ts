@@ -12,7 +12,11 @@ const answerTimeoutMs = 2_000;
 const changeTimeoutMs = 10_000;
 
 /** Asks the member at `url` to admit this process. Resolves with its new id, or rejects with the reason. */
-export async function applyToPeer(url: string, application: Application, host: Host): Promise<MemberId> {
+export async function requestAdmissionFromPeer(
+  url: string,
+  application: Application,
+  host: Host,
+): Promise<MemberId> {
   const timeoutMs = changeTimeoutMs + 2 * answerTimeoutMs;
   const { admittedAs, refusal } = await inquire(url, { ...host, timeoutMs }, { application });
   if (admittedAs !== undefined) return admittedAs;

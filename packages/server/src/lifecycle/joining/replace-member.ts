@@ -48,8 +48,8 @@ export async function replaceMember({ kind, reason, failure }: Loss, options: Re
     if (error instanceof StorageError && error.code === 'damaged') return null;
     throw error;
   });
-  const beforeApplying = async (): Promise<void> => recordReplacementRequest(fileSystem, path);
-  const joined = await bootstrapOrJoin({ ...options, unusable: { failure, owner }, beforeApplying });
+  const beforeAdmissionRequest = async (): Promise<void> => recordReplacementRequest(fileSystem, path);
+  const joined = await bootstrapOrJoin({ ...options, unusable: { failure, owner }, beforeAdmissionRequest });
   assert(joined !== null, 'a member with data bootstraps no cluster');
   const { segmentMaxBytes } = logSizes(configuration);
   const successor = { ...joined, name };

@@ -41,7 +41,7 @@ async function findsCluster(options: Options): Promise<boolean> {
   return answers.some(
     (answer) =>
       'description' in answer &&
-      (answer.description.settled !== null || answer.description.restoredFrom !== undefined),
+      (answer.description.committed !== null || answer.description.restoredFrom !== undefined),
   );
 }
 

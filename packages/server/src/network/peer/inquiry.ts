@@ -82,13 +82,13 @@ export function encodeTooOld(requiredVersion: number): Uint8Array {
 }
 
 export function encodeDescription(description: ClusterDescription): Uint8Array {
-  const { clusterId, memberId, settled, started, isOwnGreeting, isIncomplete } = description;
+  const { clusterId, memberId, committed, started, isOwnGreeting, isIncomplete } = description;
   return wire.InquiryReply.encode({
     protocolVersion: peerProtocolVersion,
     clusterId,
     memberId,
-    configurationIndex: settled?.index ?? 0,
-    configuration: settled === null ? undefined : configurationToWire(settled.configuration),
+    configurationIndex: committed?.index ?? 0,
+    configuration: committed === null ? undefined : configurationToWire(committed.configuration),
     started: [...started],
     ownGreeting: isOwnGreeting ?? undefined,
     incomplete: isIncomplete,
@@ -116,7 +116,7 @@ function decodeDescription(payload: Uint8Array): ClusterDescription {
     }
     const { clusterId, configuration, history, tokenHash } = reply;
     const { sourceRevision, startRevision } = reply.restored ?? {};
-    const settled =
+    const committed =
       configuration === undefined
         ? null
         : {
@@ -126,7 +126,7 @@ function decodeDescription(payload: Uint8Array): ClusterDescription {
     return {
       clusterId,
       memberId: toMemberId(reply.memberId),
-      settled,
+      committed,
       started: reply.started.map(toMemberId),
       isOwnGreeting: reply.ownGreeting ?? null,
       isIncomplete: reply.incomplete,

@@ -39,7 +39,7 @@ export class NewMemberAnswers implements Disposable {
     this.#reply = encodeDescription({
       clusterId,
       memberId: this.id,
-      settled: null,
+      committed: null,
       started: [],
       isOwnGreeting: null,
       isIncomplete: hasData,

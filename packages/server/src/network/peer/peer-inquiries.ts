@@ -43,8 +43,9 @@ export class PeerInquiries {
   async latestConfigurations(peers: readonly Peer[]): Promise<ReadonlyMap<MemberId, LoggedConfiguration>> {
     const latest = new Map<MemberId, LoggedConfiguration>();
     const ask = async (id: MemberId, url: string): Promise<void> => {
-      const settled = (await this.#ask(url, null))?.settled ?? null;
-      if (settled !== null && settled.index > (latest.get(id)?.index ?? noIndex)) latest.set(id, settled);
+      const committed = (await this.#ask(url, null))?.committed ?? null;
+      if (committed !== null && committed.index > (latest.get(id)?.index ?? noIndex))
+        latest.set(id, committed);
     };
     await Promise.all(peers.flatMap(({ id, urls }) => urls.map(async (url) => ask(id, url))));
     return latest;

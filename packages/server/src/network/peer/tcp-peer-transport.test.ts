@@ -314,16 +314,16 @@ test('anyone can ask for the cluster, and gets the committed configuration', asy
   assert.deepEqual(await ask(), {
     clusterId,
     memberId: n1,
-    settled: null,
+    committed: null,
     started: [n2],
     isOwnGreeting: null,
     isIncomplete: true,
   });
   first.meetAsOf(9, second);
-  const { settled, isIncomplete } = await ask();
-  assert.equal(settled?.index, 9);
+  const { committed, isIncomplete } = await ask();
+  assert.equal(committed?.index, 9);
   assert.equal(isIncomplete, false);
-  assert.deepEqual(settled?.configuration.addresses, [
+  assert.deepEqual(committed?.configuration.addresses, [
     { id: n2, name: 'n2', peerUrls: [urlOf(second.server)] },
   ]);
 });

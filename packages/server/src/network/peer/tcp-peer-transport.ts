@@ -101,7 +101,7 @@ export class TcpPeerTransport implements PeerTransport {
   #isFindingMembers = false;
   #findingPause: Timer | null = null;
   readonly #known: KnownPeers;
-  #settled: LoggedConfiguration | null = null;
+  #committed: LoggedConfiguration | null = null;
   #closed = false;
 
   constructor(options: TcpPeerTransportOptions) {
@@ -129,9 +129,9 @@ export class TcpPeerTransport implements PeerTransport {
     });
   }
 
-  setPeers(peers: readonly Peer[], settled: LoggedConfiguration | null): void {
+  setPeers(peers: readonly Peer[], committed: LoggedConfiguration | null): void {
     if (this.#closed) return;
-    this.#settled = settled;
+    this.#committed = committed;
     this.#known.setLog(peers, this.#asOf);
     this.#connectToPeers();
   }
@@ -223,13 +223,13 @@ export class TcpPeerTransport implements PeerTransport {
           ...(application && (await this.#judge(application, socket))),
           clusterId: own.clusterId,
           memberId: own.self,
-          settled: this.#settled,
+          committed: this.#committed,
           ...this.#options.beginning,
           history: this.#timeline?.claim(),
           started: this.#options.startedMembers(),
           isOwnGreeting:
             question && (this.#channels.get(question.from)?.hasGreeted(question.greeting) ?? false),
-          isIncomplete: this.#settled === null || !this.#options.hasReadLog(),
+          isIncomplete: this.#committed === null || !this.#options.hasReadLog(),
         });
       },
       inquired: () => this.#forget(connection),
@@ -291,7 +291,7 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   get #asOf(): LogIndex {
-    return this.#settled?.index ?? noIndex;
+    return this.#committed?.index ?? noIndex;
   }
 
   get #introduction(): MemberIntroduction {

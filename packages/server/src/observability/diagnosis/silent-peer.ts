@@ -11,7 +11,7 @@ export async function explainSilence(
 ): Promise<string> {
   try {
     const found = await inquire(url, options);
-    if (found.settled === null && found.memberId !== memberId) return `the process at ${url} waits to join`;
+    if (found.committed === null && found.memberId !== memberId) return `the process at ${url} waits to join`;
     if (found.clusterId !== clusterId) return `a member of another cluster answers at ${url}`;
     if (found.memberId !== memberId)
       return `another member, ${formatMemberId(found.memberId)}, answers at ${url}`;

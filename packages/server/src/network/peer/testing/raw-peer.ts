@@ -74,7 +74,7 @@ function ownGreetingOf(memberId: MemberId): Uint8Array {
   const description = {
     clusterId,
     memberId,
-    settled: null,
+    committed: null,
     started: [],
     isOwnGreeting: true,
     isIncomplete: false,
