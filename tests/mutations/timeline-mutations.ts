@@ -58,9 +58,9 @@ export const timelineMutations: readonly Mutation[] = [
     fault: 'a damaged member quarantines its data, and joins a cluster of another timeline',
     edits: [
       {
-        file: 'packages/replica/src/membership/start/decide-start.ts',
-        find: 'findOtherTimeline(running, former)',
-        replace: 'findOtherTimeline(running, null)',
+        file: 'packages/replica/src/membership/start/cluster-conflicts.ts',
+        find: 'findOtherTimeline(running, formerOwner, wait)',
+        replace: 'findOtherTimeline(running, null, wait)',
       },
     ],
     detectors: [slips(300)],
@@ -70,7 +70,7 @@ export const timelineMutations: readonly Mutation[] = [
     fault: 'any backup that turns up after the bootstrap stops the cluster, also that of staging',
     edits: [
       {
-        file: 'packages/replica/src/membership/start/decide-start.ts',
+        file: 'packages/replica/src/membership/start/bootstrap-rules.ts',
         find: 'wasMissed && note.raisesAlarm',
         replace: 'true',
       },

@@ -1,4 +1,4 @@
-import { sameUrl, type Wording } from '@quorate/protocol/internal';
+import { advice, sameUrl, type Wording } from '@quorate/protocol/internal';
 import {
   isVoter,
   type LoggedConfiguration,
@@ -48,6 +48,15 @@ export function runningOf(asked: readonly Asked[]): readonly Running[] {
     .flatMap((each) => ('description' in each ? [{ ...each.description, url: each.url }] : []))
     .filter((each): each is Running => each.committed !== null)
     .toSorted((left, right) => right.committed.index - left.committed.index);
+}
+
+/** The problem with each peer that could not be reached. A peer that rejects the certificate was reached. */
+export function unreachableOf(asked: readonly Asked[]): readonly Wording[] {
+  return asked.flatMap((each) => ('problem' in each && !each.rejectsCertificate ? [problemOf(each)] : []));
+}
+
+export function problemOf({ url, problem }: NoAnswer): Wording {
+  return advice`${url}: ${problem}`;
 }
 
 export function hasUrl(urls: readonly string[], url: string): boolean {

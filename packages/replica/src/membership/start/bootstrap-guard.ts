@@ -15,7 +15,7 @@ import {
   removeBootstrapNote,
   writeBootstrapNote,
 } from './bootstrap-note.ts';
-import { decideLateBackup } from './decide-start.ts';
+import { decideLateBackup } from './bootstrap-rules.ts';
 import {
   type BackupQuery,
   type BackupSource,

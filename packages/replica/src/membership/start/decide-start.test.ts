@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type MemberAddress, toLogIndex, toMemberId } from '@quorate/raft';
 import type { Description } from './answers.ts';
-import { decideLateBackup, decideStart, defaultStartLimits } from './decide-start.ts';
+import { decideLateBackup } from './bootstrap-rules.ts';
+import { decideStart, defaultStartLimits } from './decide-start.ts';
 import type { StartFacts } from './start-facts.ts';
 
 const at = (id: bigint, url: string): MemberAddress => ({ id: toMemberId(id), name: url, peerUrls: [url] });

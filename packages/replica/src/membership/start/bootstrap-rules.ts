@@ -1,0 +1,126 @@
+import { advice, joinAdvice, setting, type Wording } from '@quorate/protocol/internal';
+import { type Asked, problemOf, type Running, runningOf } from './answers.ts';
+import { isFolder } from './own-backup.ts';
+import {
+  backupRefusal,
+  hasListened,
+  isPending,
+  refuse,
+  stillReading,
+  wait,
+  waitToBootstrap,
+} from './start-decisions.ts';
+import type { LateFacts, SearchFacts, StartDecision, StartFacts } from './start-facts.ts';
+
+// When an initial member may bootstrap its cluster.
+
+/** The log index of the configuration with which a cluster is bootstrapped. */
+export const bootstrapIndex = 1;
+/** A backup search that takes longer than this is logged as the reason for the wait. */
+const slowSearchMs = 3_000;
+
+/** The bootstrap rule of the state `auto`. `latestIndex` is the log index of the latest configuration that a peer has reported. */
+export function bootstrapIfAllAgree(facts: StartFacts, latestIndex: number): StartDecision {
+  const { ids, heardOf, asked } = facts;
+  const keepWaiting = waitToBootstrap(facts);
+
+  // Prevent split brain: require every initial member, not only a quorum. Wiped members can be a quorum, while an unreachable
+  // member still has the data of the first cluster.
+  const peers = answersOfOthers(facts).map((each) => ({
+    url: each.url,
+    obstacle: obstacleToBootstrap(each, ids.clusterId),
+  }));
+  if (peers.some(({ obstacle }) => obstacle !== null)) {
+    const states = peers.map(({ url, obstacle }) => obstacle ?? `${url} is ready`);
+    return keepWaiting(advice`waiting for the initial members: ${joinAdvice(states, '; ')}`);
+  }
+  // Prevent split brain: all initial members may be wiped, while a member that joined later still has the data.
+  if (heardOf > Math.max(bootstrapIndex, latestIndex)) {
+    return keepWaiting(
+      'a running member greets this one and has later data than the initial members, so no second cluster is bootstrapped: start them with their data, or recover the cluster from that member',
+    );
+  }
+  if (!hasBegun(facts, runningOf(asked))) return bootstrapUnlessBackedUp(facts, hasListened(facts));
+  // The members that already run the cluster have checked for its backup, so this member drops any refusal of its own.
+  return hasListened(facts) ? bootstrap(facts) : wait(null, { refusedInRound: null });
+}
+
+/**
+ * Bootstraps a cluster that no member runs yet, unless it has a backup. An empty cluster beside its own backup would hide the loss
+ * of the data, and would issue the same revisions and fencing tokens again.
+ */
+export function bootstrapUnlessBackedUp(facts: StartFacts, hasWaitedForPeers: boolean): StartDecision {
+  const { searches, asked, others, refusedInRound, round } = facts;
+  if (searches === null) return { kind: 'search-backups' };
+  const pending = searches.find((search) => isPending(search, facts));
+  if (pending !== undefined) return waitForSearch(pending, facts);
+  const backup = backupRefusal(facts);
+  if (backup === null) return hasWaitedForPeers ? bootstrap(facts) : wait(null);
+
+  // Do not advise a restore while an unreachable peer may have newer data than the backup.
+  if (asked.some((each) => 'problem' in each))
+    return waitToBootstrap(facts)('waiting for the other initial members, which may have data');
+  // Keep answering for a few rounds, so that the peers also see that all members are empty.
+  if (others.length > 0) return waitToBootstrap(facts, { refusedInRound: refusedInRound ?? round })(null);
+  return hasWaitedForPeers ? refuse('backup-exists', backup) : waitToBootstrap(facts)(null);
+}
+
+export function bootstrap(facts: StartFacts): StartDecision {
+  const searches = facts.searches ?? [];
+  const passed = searches.filter(({ answer }) => answer === null || answer === 'no-backup');
+  return { kind: 'bootstrap', passed: searches.some((search) => isPending(search, facts)) ? [] : passed };
+}
+
+/** Whether peers already run the cluster that this initial member would bootstrap. */
+export function hasBegun({ ids }: StartFacts, running: readonly Running[]): boolean {
+  return running.some(
+    ({ clusterId, started, history }) =>
+      clusterId === ids.clusterId && (started.length > 0 || history?.isCommitted === true),
+  );
+}
+
+/** The reason to wait for a process that must not bootstrap, while no peer runs a cluster. */
+export function noClusterYet(facts: StartFacts): Wording {
+  const states = answersOfOthers(facts).map((each) => whyInconclusive(each) ?? `${each.url} has no data`);
+  return advice`waiting for a running cluster: ${joinAdvice(states, '; ')}`;
+}
+
+/**
+ * Decides what to do about a backup of another timeline that is found after the bootstrap. It stops the cluster only if it would
+ * have refused the start, and the start could not see it. A bucket's answer at the start is final, but a folder that is not mounted
+ * looks empty. Any other backup may belong to a second cluster with the same backup URL, and only makes `doctor` fail.
+ */
+export function decideLateBackup(facts: LateFacts): 'raise-alarm' | 'fail-doctor' {
+  const { note, backup, marksOwnBackups, isWrittenBeforeBootstrap } = facts;
+  const wasMissed = isWrittenBeforeBootstrap && (isFolder(backup) || note.awaitsBucket);
+  return wasMissed && note.raisesAlarm && marksOwnBackups ? 'raise-alarm' : 'fail-doctor';
+}
+
+function waitForSearch(
+  { source, failure, elapsedMs }: SearchFacts,
+  { waitsForBackup, limits }: StartFacts,
+): StartDecision {
+  const limit = waitsForBackup
+    ? advice`until it has answered, because of ${setting('wait-for-backup')}`
+    : `unless it fails or is silent for ${limits.backupTimeoutMs / 1000} s`;
+  const reason = advice`must see whether ${source} has a backup of this cluster, and waits ${limit}`;
+  if (failure !== null) return wait(advice`${reason}: ${failure.reason}`);
+  return wait(elapsedMs >= slowSearchMs ? reason : null);
+}
+
+/** Leaves out the members that this process knows only from a peer's configuration. */
+function answersOfOthers({ asked, others }: StartFacts): readonly Asked[] {
+  return asked.filter(({ url }) => others.includes(url));
+}
+
+function obstacleToBootstrap(asked: Asked, clusterId: bigint): Wording | null {
+  if ('problem' in asked || asked.description.isIncomplete) return whyInconclusive(asked);
+  if (asked.description.clusterId === clusterId) return null;
+  return advice`${asked.url} has another ${setting('initial-cluster')} or ${setting('initial-cluster-token')}`;
+}
+
+/** Why a peer's answer does not show which members have run. Null if it does. */
+function whyInconclusive(asked: Asked): Wording | null {
+  if ('problem' in asked) return problemOf(asked);
+  return asked.description.isIncomplete ? stillReading(asked.url) : null;
+}

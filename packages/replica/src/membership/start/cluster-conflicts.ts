@@ -1,0 +1,104 @@
+import { advice, setting } from '@quorate/protocol/internal';
+import type { StoredIdentity } from '@quorate/storage/internal';
+import { areOfOtherTimelines, claimOf, type HistoryClaim } from '../../identity/history-claim.ts';
+import { termIdAt } from '../../identity/lineage.ts';
+import { hasRestoredState } from '../../sources-of.ts';
+import type { Running } from './answers.ts';
+import { refuse, type Wait } from './start-decisions.ts';
+import type { FormerOwner, StartDecision, StartFacts } from './start-facts.ts';
+
+type Evidence = {
+  readonly running: readonly Running[];
+  /** The running peer that the others are compared with, and that messages name. */
+  readonly latest: Running;
+  /** The owner of the unusable data in this directory. Default: the directory is empty, or its owner is unknown. */
+  readonly formerOwner?: FormerOwner | null;
+};
+
+/**
+ * Keeps a process from joining the wrong cluster, or one side of a split brain. Null if the running peers, the token and any
+ * unusable data all belong to one cluster and one timeline.
+ */
+export function findConflict(
+  { tokenHash }: StartFacts,
+  { latest, running, formerOwner = null }: Evidence,
+  wait: Wait,
+): StartDecision | null {
+  const other = running.find(({ clusterId }) => clusterId !== latest.clusterId);
+  if (other !== undefined) {
+    return refuse(
+      'clusters-differ',
+      advice`${latest.url} and ${other.url} belong to different clusters: name the members of one cluster in ${setting('initial-cluster')}`,
+    );
+  }
+  if (formerOwner !== null && formerOwner.clusterId !== latest.clusterId) {
+    return refuse(
+      'clusters-differ',
+      advice`the unusable data in ${setting('data-dir')} is of another cluster than ${latest.url}: move it away to join that one`,
+    );
+  }
+  // The token is checked only for a newcomer. A member that has run in the cluster belongs to it, whatever its options say.
+  const outsider = running.find((each) => (each.tokenHash ?? tokenHash) !== tokenHash);
+  if (tokenHash !== undefined && formerOwner === null && outsider !== undefined) {
+    return refuse(
+      'clusters-differ',
+      advice`the cluster at ${outsider.url} has another ${setting('initial-cluster-token')} than this member, which therefore does not join it: correct the token, or the addresses in ${setting('initial-cluster')}`,
+    );
+  }
+  return findOtherTimeline(running, formerOwner, wait);
+}
+
+/** Prevents data loss: joining quarantines or deletes unusable data, so the cluster must first show that it has the same timeline. */
+function findOtherTimeline(
+  running: readonly Running[],
+  formerOwner: FormerOwner | null,
+  wait: Wait,
+): StartDecision | null {
+  const claims = running.flatMap(({ url, history }) => (history === undefined ? [] : [{ url, history }]));
+  for (const one of claims) {
+    const other = claims.find(({ history }) => areOfOtherTimelines(one.history, history));
+    if (other !== undefined)
+      return wait(`${one.url} and ${other.url} have two different histories: see their logs`);
+  }
+  if (formerOwner === null) return null;
+  const { history: own, keptEntry, unpublished } = formerOwner;
+  if (own === undefined) {
+    // Without a history id, only a new directory that has neither run nor been restored is known to hold nothing of value.
+    const isBlank = unpublished === true && !hasRestoredState(formerOwner);
+    const named = claims.find(({ history }) => history.isCommitted);
+    if (isBlank || named === undefined) return null;
+    return refuse(
+      'other-history',
+      advice`this member cannot run with the data in ${setting('data-dir')}, which does not have the history ${named.history.id.toString(16)} of ${named.url}: it is from another bootstrap or restore, or from before the cluster got that id. No data was changed: to join that cluster, move the directory away; to keep this data, stop the other members first`,
+    );
+  }
+  const sameTimeline = claims.filter(({ history }) => history.id === own.id);
+  if (sameTimeline.length > 0)
+    return keptEntry === undefined ? null : findOtherBranch(sameTimeline, keptEntry, wait);
+  const id = own.id.toString(16);
+  const other = claims.find(({ history }) => areOfOtherTimelines(claimOf(own), history));
+  if (other === undefined)
+    return wait(`waiting for a member of history ${id}, to which the data here belongs`);
+  const theirs = other.history.isCommitted ? `history ${other.history.id.toString(16)}` : 'another one';
+  return refuse(
+    'other-history',
+    advice`the unusable data in ${setting('data-dir')} is of history ${id}, and ${other.url} has ${theirs}. No data was changed: start the others with their directories of history ${id}, or move this one away to join them`,
+  );
+}
+
+/** Prevents data loss: a rolled-back disk is an old copy of one branch of its timeline, and may have writes that another branch lacks. */
+function findOtherBranch(
+  claims: readonly { readonly url: string; readonly history: HistoryClaim }[],
+  { index, termId }: NonNullable<StoredIdentity['keptEntry']>,
+  wait: Wait,
+): StartDecision | null {
+  const peerWithEntry = claims.find(({ history }) => history.durableCommit >= index);
+  if (peerWithEntry === undefined)
+    return wait(`waiting for a member that has entry ${index}, with which the data here ends`);
+  const { url, history } = peerWithEntry;
+  if (history.lineage === undefined || (termIdAt(history.lineage, index) ?? termId) === termId) return null;
+  return refuse(
+    'other-history',
+    advice`the unusable data in ${setting('data-dir')} has committed entries that ${url} lacks, as when members have run on old copies of their data directories. No data was changed: start the others with their real directories, or move this one away to join them`,
+  );
+}

@@ -1,0 +1,83 @@
+import { advice, flags, setting, type Wording } from '@quorate/protocol/internal';
+import { describeBackup } from './own-backup.ts';
+import type { RefusalCode, SearchFacts, StartDecision, StartFacts, StartMemory } from './start-facts.ts';
+
+// The ways in which a start refuses or waits. Each case of `decideStart` chooses how long it may wait.
+
+/** Decides to wait for a reason, or refuses the start if the limit of this kind of wait is reached. */
+export type Wait = (reason: Wording) => StartDecision;
+
+/** A member that has found its backup answers for this many more rounds, so that the other initial members get to refuse too. */
+const refusalRounds = 4;
+
+export function refuse(code: RefusalCode, reason: Wording): StartDecision {
+  return { kind: 'refuse', code, reason };
+}
+
+/** Waits without a limit. A short wait that is part of a normal start has no reason, and is not logged. */
+export function wait(reason: Wording | null, remember: Partial<StartMemory> = {}): StartDecision {
+  return { kind: 'wait', reason, remember };
+}
+
+/**
+ * The wait of a member that might bootstrap. It has no limit, unless all initial members were found empty beside their backup. The
+ * member then refuses after `refusalRounds`, whatever it waits for: peers that have refused first would never answer again.
+ */
+export function waitToBootstrap(
+  facts: StartFacts,
+  remember: Partial<StartMemory> = {},
+): (reason: Wording | null) => StartDecision {
+  const { round, refusedInRound } = facts;
+  return (reason) => {
+    const backup = backupRefusal(facts);
+    if (backup === null) return wait(reason, remember);
+    if (refusedInRound !== null && round >= refusedInRound + refusalRounds)
+      return refuse('backup-exists', backup);
+    return wait(reason === null ? null : advice`${reason}. Otherwise ${backup}`, remember);
+  };
+}
+
+/** The wait of a member that can only join, and cannot request admission. It times out after `roundsMax` rounds. */
+export function waitToJoin(facts: StartFacts, remember: Partial<StartMemory> = {}): Wait {
+  return (reason) => {
+    if (facts.round >= facts.limits.roundsMax) {
+      return refuse(
+        'cluster-unreachable',
+        advice`no member of the cluster answers, or too few: ${reason}; check the URLs in ${setting('initial-cluster')}, and that the members run`,
+      );
+    }
+    // A member with the state `new` may have found its backup before it noticed the cluster.
+    if (backupRefusal(facts) !== null) return waitToBootstrap(facts, remember)(reason);
+    return wait(advice`cannot join yet, will keep trying: ${reason}`, remember);
+  };
+}
+
+/** Why the member must not bootstrap. Null if no backup of its cluster was found, or while a search is pending. */
+export function backupRefusal(facts: StartFacts): Wording | null {
+  const searches = facts.searches ?? [];
+  if (searches.some((search) => isPending(search, facts))) return null;
+  const backup = searches
+    .map(({ answer }) => answer)
+    .find((answer) => answer !== null && answer !== 'no-backup');
+  if (backup === undefined) return null;
+  return advice`this member has no data and would bootstrap an empty cluster, but ${describeBackup(backup)}. If the data is only missing, as on a volume that is not mounted, bring it back. If it is lost, restore one member and then start all as usual: ${backup.restoreStep}. To start empty on purpose, start the members once with ${flags({ 'start-empty': true })}`;
+}
+
+/** Whether the start still waits for a backup search. The timeout counts only silence and failures, not the time of the whole search. */
+export function isPending(
+  { answer, failure, silentMs }: SearchFacts,
+  { waitsForBackup, limits }: StartFacts,
+): boolean {
+  return (
+    answer === null && (waitsForBackup || Math.max(silentMs, failure?.forMs ?? 0) < limits.backupTimeoutMs)
+  );
+}
+
+/** Whether running members that are not listed have had time to connect to this process. */
+export function hasListened({ listenedMs, limits }: StartFacts): boolean {
+  return listenedMs >= limits.listenMs;
+}
+
+export function stillReading(url: string): Wording {
+  return `${url} has data, and has not read all of it yet`;
+}
