@@ -10,6 +10,7 @@ export { type Admission, admit } from './membership/admission.ts';
 export { type Asked, type Description, findOwn } from './membership/start/answers.ts';
 export { BootstrapGuard, type BootstrapGuardOptions } from './membership/start/bootstrap-guard.ts';
 export { defaultStartLimits, mustBeAdded } from './membership/start/decide-start.ts';
+export { isFalseStart } from './membership/start/false-start.ts';
 export {
   type BackupQuery,
   emptyRevision,

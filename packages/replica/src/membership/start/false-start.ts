@@ -1,0 +1,45 @@
+import type { Identity } from '@quorate/storage';
+import { sourcesOf } from '../../sources-of.ts';
+import { type Asked, type Description, findOwn } from './answers.ts';
+import type { StartSettings } from './start-facts.ts';
+
+export type FalseStartFacts = Pick<StartSettings, 'state' | 'peerUrl'> & {
+  /** The owner of the data directory. */
+  readonly identity: Identity;
+  /** Whether the log is known to be undamaged, and to hold nothing but the bootstrap entry. */
+  readonly isLogUnused: boolean;
+  readonly asked: readonly Asked[];
+};
+
+/**
+ * Whether the data directory is left over from a false start, and may be deleted.
+ *
+ * A wiped initial member with the state `new` creates a directory under its old id before its peers stop it. The operator
+ * then removes the member, adds it again and starts it with the state `existing`, and that directory is in the way.
+ * Deleting any other directory could lose data, so the answer is false in every doubtful case, as when no peer answers.
+ */
+export function isFalseStart(facts: FalseStartFacts): boolean {
+  // A member that has published its start in the cluster has really run with this directory.
+  if (facts.state !== 'existing' || facts.identity.unpublished !== true) return false;
+  return facts.asked.some(
+    (each) =>
+      'description' in each && losesNoData(facts, each.description) && isReplaced(facts, each.description),
+  );
+}
+
+/**
+ * A crash can leave a member unpublished although it has acknowledged writes. So a directory that may hold data must belong
+ * to the peer's cluster and timeline, which has all of those writes.
+ */
+function losesNoData({ identity, isLogUnused }: FalseStartFacts, peer: Description): boolean {
+  const mayHoldData = !isLogUnused || sourcesOf(identity) !== null;
+  if (mayHoldData && peer.clusterId !== identity.clusterId) return false;
+  return identity.history === undefined || peer.history?.id === identity.history.id;
+}
+
+/** Whether the peer's committed configuration lacks the directory's owner, and has a learner at this URL that has not run. */
+function isReplaced({ identity, peerUrl }: FalseStartFacts, peer: Description): boolean {
+  const successor = findOwn(peer, peerUrl);
+  if (successor === null || successor.isVoter || successor.hasStarted) return false;
+  return [successor.address, ...successor.peers].every(({ id }) => id !== identity.memberId);
+}
