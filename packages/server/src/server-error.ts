@@ -59,6 +59,11 @@ export class ServerError extends Error {
 
   override readonly name = 'ServerError';
   readonly code: ServerErrorCode;
+  /**
+   * @internal Set with `runs-alone`: whether the member's log has another peer URL than its options, so that no peer could
+   * join it. The property is not enumerable, so it is neither printed nor cloned.
+   */
+  declare readonly hasOutdatedPeerUrl?: boolean;
 
   constructor(code: ServerErrorCode, message: string, cause?: unknown);
   /** For Quorate's own packages: the message carries its advice. */

@@ -1,5 +1,5 @@
 import { type QuorateClient, QuorateError } from '@quorate/client';
-import { adviceOf, canonicalUrl } from '@quorate/protocol/internal';
+import { canonicalUrl } from '@quorate/protocol/internal';
 import { type RunningServer, ServerError } from '@quorate/server';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
 import type { DirectoryHost } from '@quorate/server/internal/directory-host';
@@ -29,12 +29,10 @@ export async function runMember(
     if (!(error instanceof ServerError && error.code === 'runs-alone')) throw error;
     const canGrow = configuration.initialClusterState === 'auto' && configuration.clusterSecret !== undefined;
     if (!canGrow) throw new ConfigurationError([growingTooFast]);
-    const mustMove = adviceOf(error).parts.some(
-      (part) => typeof part !== 'string' && part.kind === 'move-member',
-    );
-    if (!mustMove) throw error;
+    if (error.hasOutdatedPeerUrl !== true) throw error;
   }
-  // The member takes its address before it listens, because another that joined earlier would call it at the old one.
+  // Start once without listening, to update the member's peer URL in its log. A peer that joined before that would
+  // connect to the old URL.
   const initialCluster = configuration.initialCluster.filter(({ name }) => name === configuration.name);
   const alone = { ...configuration, initialCluster, listenPeerUrls: [], listenClientUrls: [] };
   await (await startConfigured(options, alone, host)).member.close();
@@ -89,7 +87,7 @@ function sourceOf(start: MemberStart, configuration: ServerConfiguration, words:
   };
 }
 
-/** Lets a member that is alone in its cluster take the address in its options, so that a second one can reach it. */
+/** Updates the peer URL of a single-member cluster to the one in its options, so that a second member can reach it. */
 async function settleAddress(
   server: RunningServer,
   client: QuorateClient,
@@ -108,7 +106,7 @@ async function settleAddress(
   });
 }
 
-/** The others would bootstrap a cluster of their own, without the data of this member. */
+/** Prevents split brain: the other listed members would bootstrap a cluster of their own, without this member's data. */
 const growingTooFast = {
   source: 'members',
   message:

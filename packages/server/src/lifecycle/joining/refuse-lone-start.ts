@@ -46,10 +46,13 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
   const move = isReachable
     ? ''
     : advice`${{ kind: 'move-member', id: own.id.toString(16), peerUrls: [peerUrl] }}, `;
-  throw new ServerError(
+  const error = new ServerError(
     'runs-alone',
     advice`${dataDir} holds a cluster of ${name} alone, and ${setting(discovery === null ? 'initial-cluster' : 'discovery-srv')} now names others, which would be a second cluster. Its keys are untouched. To begin without this data, move the directory away. To keep it, start with ${flags({ 'initial-cluster': `${name}=${peerUrl}` })}, ${move}and add each of the others with an empty directory: ${{ kind: 'add-member', ...next }}`,
   );
+  throw Object.defineProperty(error, 'hasOutdatedPeerUrl' satisfies keyof ServerError, {
+    value: !isReachable,
+  });
 }
 
 /** Tells the others on the list that this member has data, so that they refuse too, and bootstrap no empty cluster. */
