@@ -13,6 +13,7 @@ export {
   type BackupState,
 } from './backup-findings.ts';
 export { type Level, levelOf, limits, probeLimits } from './limits.ts';
+export { peerProblemPhrases } from './peer-problems.ts';
 export { type Setting, settingDifferences } from './settings.ts';
 export { shellWord } from './shell-word.ts';
 export {

@@ -1,5 +1,6 @@
 import type { StaleReport } from '@quorate/protocol';
 import { logged, type Wording } from '@quorate/protocol/internal';
+import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
 import {
   type Input,
   type MemberId,
@@ -69,7 +70,7 @@ export class TimelineGuard implements Feature {
       claim.id === this.#own.claim.id
         ? ', which has branched off this one on old copies of the data directories'
         : '';
-    const message = `${name} has the data of another history${branch}, and takes no part in this cluster: it has ${summary}; this member has ${this.#own.summary() ?? 'not read its log yet'}. See docs/operating/troubleshooting.md#two-histories`;
+    const message = `${name} ${peerProblemPhrases.otherTimeline}${branch}, and takes no part in this cluster: it has ${summary}; this member has ${this.#own.summary() ?? 'not read its log yet'}. See docs/operating/troubleshooting.md#two-histories`;
     this.#driver.logger.error(...logged({ standing: standingOf(peer) }, message));
   }
 

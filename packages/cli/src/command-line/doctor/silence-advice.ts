@@ -1,4 +1,4 @@
-import { notJoinedReason } from '@quorate/protocol/internal/findings';
+import { notJoinedReason, peerProblemPhrases } from '@quorate/protocol/internal/findings';
 import type { ExaminedMember } from './examination.ts';
 import { secretAdvice, waitingAdvice } from './running-advice.ts';
 import type { Answer } from './survey.ts';
@@ -12,12 +12,15 @@ const trustAdvice =
 const timelineAdvice =
   'has the data of another history, as after a start on an empty directory or on an old copy. The network is not the cause. Its log describes both sides. Delete no data directory before you have chosen one: see docs/operating/troubleshooting.md#two-histories.';
 
-/** What to do if the other members have met another timeline at this one. They remember that after it has stopped. */
+/**
+ * The advice for a member whose peers have seen it with another timeline. The peers remember that after the member has
+ * stopped.
+ */
 export function adviceForOtherTimeline(
   { member, name }: ExaminedMember,
   members: readonly ExaminedMember[],
 ): string | null {
-  const said = 'has the data of another history';
+  const said = peerProblemPhrases.otherTimeline;
   const isKnown = members.some(
     ({ diagnosis }) =>
       diagnosis?.concerns?.some(({ text }) => text.startsWith(`${name} ${said}`)) === true ||
@@ -36,12 +39,15 @@ export function adviceForRunning({ problem, code }: Answer, hasSecret: boolean):
   return hasSecret ? secretAdvice : trustAdvice;
 }
 
-/** The same by what the other members have found at its peer URL. A new member has no client URL yet. */
+/**
+ * Like `adviceForRunning`, but from what the peers have found at the member's peer URL. A new member has no client URL
+ * yet.
+ */
 export function adviceByPeers({ member }: ExaminedMember, members: readonly ExaminedMember[]): string | null {
   const peers = members.flatMap(({ diagnosis }) => diagnosis?.peers ?? []);
   const said = peers.flatMap(({ memberId, problem }) => (memberId === member.id ? problem : [])).join('\n');
-  if (said.includes('cluster secret')) return secretAdvice;
-  return said.includes('waits to join') ? waitingAdvice : null;
+  if (said.includes(peerProblemPhrases.clusterSecret)) return secretAdvice;
+  return said.includes(peerProblemPhrases.waitsToJoin) ? waitingAdvice : null;
 }
 
 /** What to do if `member` does not reach `peer`. `problem` is in the words of the member, which earlier releases keep short. */
@@ -57,19 +63,21 @@ export function adviceForPeer(
   // A side that refuses a certificate only hangs up, so the other direction may know more.
   const back = peer?.diagnosis?.peers.find(({ memberId }) => memberId === member.member.id)?.problem;
   const said = `${problem}\n${back ?? ''}`;
-  if (said.includes('cluster secret')) return secretAdvice;
-  if (said.includes('clock of this host')) return clockAdvice;
+  if (said.includes(peerProblemPhrases.clusterSecret)) return secretAdvice;
+  if (said.includes(peerProblemPhrases.localClock)) return clockAdvice;
   if (peer?.status === null && adviceForRunning(peer, hasSecret) !== null) {
     return `${name} runs: see what to do for its check "reachable".`;
   }
-  if (problem.includes('waits to join')) return `${name} has no usable data. ${waitingAdvice}`;
+  if (problem.includes(peerProblemPhrases.waitsToJoin)) return `${name} has no usable data. ${waitingAdvice}`;
+  // Node.js and OpenSSL also produce the word "certificate" and the code ECONNREFUSED, so those have no shared constant.
   if (said.includes('certificate')) return trustAdvice;
   const secrets = new Set([member, peer].flatMap((each) => secretSetting(each)?.effect ?? []));
   if (secrets.size > 1 && !problem.includes('ECONNREFUSED')) return secretAdvice;
-  if (problem.includes('it hung up')) {
+  if (problem.includes(peerProblemPhrases.hungUp)) {
     return `Read the log of ${name}, which ends the connection. ${hasSecret ? secretAdvice : trustAdvice}`;
   }
-  if (problem.includes('answers at')) return `Read the logs of both: the peer URL of ${name} is reachable.`;
+  if (problem.includes(peerProblemPhrases.answersAt))
+    return `Read the logs of both: the peer URL of ${name} is reachable.`;
   if (peer?.status === null && problem.includes('ECONNREFUSED')) {
     return `Start ${name}. If it stops again, its log says why.`;
   }

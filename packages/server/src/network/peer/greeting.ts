@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { clusterVersionMax } from '@quorate/kv/internal';
 import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
+import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
 import * as wire from '@quorate/protocol/peer';
 import { formatMemberId, type LogIndex, type MemberId, toLogIndex } from '@quorate/raft';
 import { areOfOtherTimelines, type HistoryClaim, type TimelineHandshake } from '@quorate/replica/internal';
@@ -105,7 +106,7 @@ export function checkHello(
   }
   // The members of another timeline may have other ids, so this comes before all that is said about ids.
   if (hello.history && own.history && areOfOtherTimelines(own.history.claim(), hello.history)) {
-    return { accepted: false, refusal: 'other-history', explanation: 'it has the data of another history' };
+    return { accepted: false, refusal: 'other-history', explanation: explainOtherTimeline };
   }
   if (hello.to !== own.self) {
     const explanation = advice`it took this member for ${hello.to.toString(16)}, but this is ${formatMemberId(own.self)}; a peer URL in ${setting('initial-cluster')} belongs to the wrong member`;
@@ -236,7 +237,7 @@ function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected:
   }
 }
 
-const explainOtherTimeline = 'it has the data of another history';
+const explainOtherTimeline = `it ${peerProblemPhrases.otherTimeline}`;
 
 function explainOldPeer(requiredVersion: number): string {
   return `its release is too old for this cluster, which has version ${requiredVersion}; upgrade it`;

@@ -1,5 +1,6 @@
 import { clusterVersionMax } from '@quorate/kv/internal';
 import { carryAdvice } from '@quorate/protocol/internal';
+import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
 import * as wire from '@quorate/protocol/peer';
 import { type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
@@ -176,7 +177,7 @@ export async function inquire(
     },
     drained: () => undefined,
     ended: (reason) => {
-      const message = 'message' in reason ? reason.message : 'it hung up';
+      const message = 'message' in reason ? reason.message : peerProblemPhrases.hungUp;
       reject(carryAdvice(new Error(String(message)), message));
     },
   });

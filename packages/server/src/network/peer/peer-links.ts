@@ -8,6 +8,7 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import { advice, carryAdvice, setting, type Wording } from '@quorate/protocol/internal';
+import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
 import { isExposed, type NetworkAddress, parseUrl } from '../../configuration/network-address.ts';
 import type { TlsParameters, TransportSecurity } from '../../configuration/transport-security.ts';
 import { describeCertificate, isForPeerUrl } from '../tls/certificate-names.ts';
@@ -88,7 +89,7 @@ export class SecureLinks implements PeerLinks {
         const problem = socket.authorized ? this.#wrongIdentity(socket, url) : undefined;
         if (problem !== undefined) socket.destroy(problem);
         else if (dropsSecret(before, credentials) && !this.holdsSecret(socket)) {
-          socket.destroy(new Error('the cluster secret has changed'));
+          socket.destroy(new Error(`the ${peerProblemPhrases.clusterSecret} has changed`));
         }
       }
     });

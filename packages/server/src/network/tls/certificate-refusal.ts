@@ -1,4 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
+import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
 import type { TransportSecurity } from '../../configuration/transport-security.ts';
 import { commonNameOf, isForHost, serialNumberOf } from './certificate-names.ts';
 import type { Credentials } from './credentials.ts';
@@ -40,7 +41,7 @@ export function explainVerification(code: string, { secrets }: Pick<Credentials,
   const explanation = explanations.get(code) ?? null;
   if (explanation !== untrusted || secrets.length === 0) return explanation;
   const ids = secrets.map(({ id }) => id).join(' or ');
-  return `was not signed with the cluster secret of this member (${ids}): the other side has another secret, or one of the two has missed a step of a rotation`;
+  return `was not signed with the ${peerProblemPhrases.clusterSecret} of this member (${ids}): the other side has another secret, or one of the two has missed a step of a rotation`;
 }
 
 const untrusted = 'was not signed by a trusted authority';
@@ -50,7 +51,7 @@ const explanations: ReadonlyMap<string, string> = new Map([
   ['UNABLE_TO_GET_ISSUER_CERT', untrusted],
   ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', untrusted],
   ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', untrusted],
-  ['CERT_HAS_EXPIRED', 'has expired, or the clock of this host is ahead'],
-  ['CERT_NOT_YET_VALID', 'is not valid yet, or the clock of this host is behind'],
+  ['CERT_HAS_EXPIRED', `has expired, or the ${peerProblemPhrases.localClock} is ahead`],
+  ['CERT_NOT_YET_VALID', `is not valid yet, or the ${peerProblemPhrases.localClock} is behind`],
   ['INVALID_PURPOSE', 'is for another purpose'],
 ]);

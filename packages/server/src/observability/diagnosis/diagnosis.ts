@@ -1,5 +1,6 @@
 import { hungDiskProblem } from '@quorate/api/internal';
 import type { BackupState, diagnostics } from '@quorate/protocol';
+import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import type { MemberAddress } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError } from '@quorate/replica';
@@ -149,7 +150,7 @@ export class Diagnosis {
     } catch (error) {
       if (!(error instanceof PeerCallError) && !(error instanceof ReplicaError)) throw error;
       if (error instanceof PeerCallError && error.refusal?.code === 'other-history') {
-        return { ...nothing, problem: `it has the data of another history: ${error.refusal.message}` };
+        return { ...nothing, problem: `it ${peerProblemPhrases.otherTimeline}: ${error.refusal.message}` };
       }
       const isSilent = error.code === 'not-connected' || error.code === 'unreachable';
       if (!isSilent || links === undefined || url === undefined) {

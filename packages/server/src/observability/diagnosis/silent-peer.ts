@@ -1,21 +1,27 @@
+import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import { formatMemberId, type MemberId } from '@quorate/raft';
 import { inquire, type InquiryOptions } from '../../network/peer/inquiry.ts';
 
 type ExpectedPeer = { readonly url: string; readonly memberId: MemberId; readonly clusterId: bigint };
 
-/** Connects to a peer that is not connected, and says what is there. `quorate doctor` chooses its advice by these words. */
+/**
+ * Probes the URL of a disconnected peer, and describes what answers there. `quorate doctor` chooses its advice from the
+ * result.
+ */
 export async function explainSilence(
   { url, memberId, clusterId }: ExpectedPeer,
   options: InquiryOptions,
 ): Promise<string> {
+  const { answersAt, waitsToJoin } = peerProblemPhrases;
   try {
     const found = await inquire(url, options);
-    if (found.committed === null && found.memberId !== memberId) return `the process at ${url} waits to join`;
-    if (found.clusterId !== clusterId) return `a member of another cluster answers at ${url}`;
+    if (found.committed === null && found.memberId !== memberId)
+      return `the process at ${url} ${waitsToJoin}`;
+    if (found.clusterId !== clusterId) return `a member of another cluster ${answersAt} ${url}`;
     if (found.memberId !== memberId)
-      return `another member, ${formatMemberId(found.memberId)}, answers at ${url}`;
-    return `it answers at ${url}, but does not accept this member yet`;
+      return `another member, ${formatMemberId(found.memberId)}, ${answersAt} ${url}`;
+    return `it ${answersAt} ${url}, but does not accept this member yet`;
   } catch (error) {
     return messageOf(error);
   }
