@@ -7,7 +7,7 @@ export type { ChainCheck } from './shipper/chain-check.ts';
 export { Rotation } from './reads/rotation.ts';
 export { defaultRetention, type RetentionPolicy } from './options/history-options.ts';
 export { type Admission, admit } from './membership/admission.ts';
-export { type Asked, type Description, findOwn } from './membership/start/answers.ts';
+export type { Asked, Description } from './membership/start/answers.ts';
 export { BootstrapGuard, type BootstrapGuardOptions } from './membership/start/bootstrap-guard.ts';
 export { defaultStartLimits, mustBeAdded } from './membership/start/decide-start.ts';
 export { isFalseStart } from './membership/start/false-start.ts';
