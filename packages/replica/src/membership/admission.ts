@@ -6,7 +6,10 @@ import type { MembershipChange, MembershipOutcome } from '../peers/membership-ch
 export type Admission = {
   readonly name: string;
   readonly peerUrl: string;
-  /** The member at this URL, whose data is gone. The id keeps a late duplicate from removing its successor. */
+  /**
+   * The member at this URL whose data is lost. Naming it by id keeps a delayed duplicate request from removing its
+   * successor.
+   */
   readonly replaces: MemberId | null;
   /** False for the successor of a permanent learner. */
   readonly becomesVoter: boolean;

@@ -2,15 +2,15 @@ import type { PeerCallError } from '../peers/peer-call.ts';
 import { ReplicaError, type ReplicaErrorCode, replicaErrorCodes } from '../replica-error.ts';
 
 /**
- * Translates a failed call to the leader into the outcome of what it was asked for. After `not-leader` it has not begun,
- * and another member can be asked.
+ * Translates a failed call to the leader into the outcome of the requested operation. After `not-leader` the operation
+ * has not begun, and can be retried at another member.
  */
 export function leaderFailure(error: PeerCallError): ReplicaError {
   switch (error.code) {
     case 'refused': {
       const { code, message } = error.refusal ?? { code: '', message: error.message };
       const known = replicaErrorCodes.find((candidate): candidate is ReplicaErrorCode => candidate === code);
-      // A leader that is stopping or overloaded has not begun.
+      // A leader that is stopping or overloaded has not begun the operation.
       if (known === 'stopped' || known === undefined) {
         return new ReplicaError('not-leader', message);
       }

@@ -36,11 +36,11 @@ export type MembershipView = Omit<ClusterView, 'configuration'> & {
 
 /** The stage of a requested change. */
 type Stage =
-  /** In no log. */
+  /** The change has not been proposed yet. */
   | { readonly kind: 'waiting' }
   /** The change removes this leader. It transfers leadership, and the next leader makes the change. */
   | { readonly kind: 'handing-over' }
-  /** In the log of the leader of `term` at `index`. */
+  /** The leader of `term` has appended the change to its log at `index`. */
   | {
       readonly kind: 'proposed';
       readonly index: LogIndex;
@@ -62,7 +62,10 @@ type Stage =
       ticksLeft: number;
     };
 
-/** The longest wait until the leaving members know that they have no vote, and the time that they get afterwards. */
+/**
+ * `lagTicksMax` is the longest wait for the leaving members to learn that they have lost their votes. They then get
+ * `drainTicks` to finish their requests.
+ */
 const lagTicksMax = 10;
 const drainTicks = 2;
 
@@ -76,7 +79,7 @@ type Running = {
   readonly resolve: (outcome: MembershipOutcome) => void;
   readonly reject: (error: ReplicaError) => void;
   stage: Stage;
-  /** Whether its caller has stopped waiting in the middle of a removal, which goes on. */
+  /** Whether the caller timed out or cancelled in the middle of a removal. The removal continues. */
   isAbandoned: boolean;
 };
 
@@ -190,8 +193,9 @@ export class MembershipChanges {
   }
 
   /**
-   * The cluster in which only those voters of the plan are active that have answered just now. Null while they are being
-   * asked. A plan that keeps the voters needs no answers, because it cannot cost the majority.
+   * Returns a view of the cluster in which a voter counts as active only if it has just answered a roll call. Null
+   * while the roll call is running. A plan that does not change the voters needs no roll call, because it cannot lose
+   * the quorum.
    */
   #confirm(plan: ChangePlan, recent: MembershipView & ClusterView, driver: StepDriver): ClusterView | null {
     const { voters } = plan.configuration;
@@ -298,8 +302,8 @@ export class MembershipChanges {
   }
 
   /**
-   * Fails the request. A removal that has taken votes goes on without it. If the votes came back, the retries of a caller that
-   * waits for less than two commits would start over for ever.
+   * Fails the request. A removal that has already demoted voters continues without its caller. If it were rolled back,
+   * a caller whose timeout is shorter than two commits would retry for ever.
    */
   #abandon(running: Running, error: ReplicaError): void {
     running.reject(error);
@@ -318,7 +322,7 @@ function leavingIn(stage: Stage): readonly MemberId[] {
   return stage.kind === 'proposed' || stage.kind === 'draining' ? stage.leaving : [];
 }
 
-/** A request takes over from an abandoned one whose members it removes too. */
+/** The stage in which a request begins. A request resumes an abandoned removal if it removes the same members. */
 function firstStage(changes: readonly MembershipChange[], abandoned: Running | null): Stage {
   const leaving = abandoned === null ? [] : leavingIn(abandoned.stage);
   const isRemoved = (id: MemberId): boolean =>
@@ -328,7 +332,7 @@ function firstStage(changes: readonly MembershipChange[], abandoned: Running | n
     : { kind: 'waiting' };
 }
 
-/** Whether a new member takes the URL of this one, which then has no requests to finish. */
+/** Whether a new member takes over the URL of `member`. The old member then has no requests to drain. */
 function isSucceeded(member: MemberId, before: ClusterView, { configuration }: ChangePlan): boolean {
   const urls = before.configuration.addresses.find(({ id }) => id === member)?.peerUrls ?? [];
   return configuration.addresses.some(
@@ -371,7 +375,8 @@ function isDrained(stage: Stage & { readonly kind: 'draining' }, view: Membershi
 
 /** The error for a change without an answer: `code` if it certainly has no effect, or else `unknown-outcome`. */
 function lost(running: Running, code: 'timed-out' | 'stopped', message: string): ReplicaError {
-  // This includes a change that has only removed votes so far. This leader completes it, and another one gives the votes back.
+  // This includes a removal that has only demoted voters so far. This leader would complete it, but a new leader would
+  // restore the votes.
   return running.stage.kind === 'proposed' || running.stage.kind === 'draining'
     ? new ReplicaError('unknown-outcome', 'the change was proposed, but not seen to commit in time')
     : new ReplicaError(code, message);

@@ -57,11 +57,12 @@ export function planChange(changes: readonly MembershipChange[], view: ClusterVi
 }
 
 /**
- * Makes learners of the voters that will be removed. So they still learn the outcome of their running writes, and
- * accept no new ones. Null if the cluster would lose its majority meanwhile.
+ * Demotes the voters that will be removed to learners. They then still learn the outcome of their pending writes, but
+ * accept no new ones. Null if the cluster would lose its quorum meanwhile.
  *
- * Only this leader's memory has the rest of the removal. So the entry marks them as `becomesVoter`: if this leader does
- * not complete it, any leader gives them their votes back. A leader promotes nobody while a change is running.
+ * The rest of the removal exists only in this leader's memory. So the entry marks the demoted members as
+ * `becomesVoter`: if this leader does not complete the removal, any leader promotes them again. A leader promotes
+ * nobody while a change is running.
  */
 export function planDemotion(leaving: readonly MemberId[], view: ClusterView): ChangePlan | null {
   const draft = new Draft(view.configuration);
@@ -103,7 +104,7 @@ export function duePromotion(view: ClusterView): ChangePlan | null {
   }
 }
 
-/** Whether these are other voters than the configuration has. */
+/** Whether `voters` differs from the voters of the configuration. */
 export function changesVoters({ voters: before }: Configuration, voters: readonly MemberId[]): boolean {
   return voters.length !== before.length || voters.some((id) => !before.includes(id));
 }
@@ -177,8 +178,8 @@ function checkUrls(draft: Draft, peerUrls: readonly string[], owner: MemberId | 
 }
 
 /**
- * Checks that the new voters have a running majority. A voter that does not run may never return, so it does not count.
- * But removing it makes nothing worse.
+ * Checks that a quorum of the new voters is running. A voter that is down may never return, so it does not count.
+ * Removing such a voter is allowed, because that makes nothing worse.
  */
 function checkVoters({ configuration, isStarted, isActive }: ClusterView, voters: readonly MemberId[]): void {
   if (!changesVoters(configuration, voters)) {

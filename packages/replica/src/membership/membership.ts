@@ -29,12 +29,15 @@ import { MembershipChanges, type MembershipView } from './membership-changes.ts'
 import { chooseSuccessor } from './successor.ts';
 
 /**
- * The most entries by which a learner may lag behind the leader's commit index to be promoted. They take much less time
- * than an election.
+ * The most entries by which a learner may lag behind the leader's commit index to be promoted. Replicating that many
+ * takes much less time than an election.
  */
 const promotionLagMaxEntries = 1000;
 
-/** After this time, in milliseconds, silent members do not count when peers report that this member was removed. */
+/**
+ * This long after a peer first reports that this member was removed, unreachable peers stop counting toward the
+ * majority that must confirm it.
+ */
 const silenceMs = 5_000;
 
 /** The membership of the cluster: changes it, and notices when this member was removed. */
@@ -110,11 +113,14 @@ export class Membership implements Feature {
     );
   }
 
-  /** Passes all members to the transport whose configuration is in force or may still be undone. */
+  /**
+   * Gives the transport the members of every configuration that is in force, or could be again if an uncommitted change
+   * is lost.
+   */
   updatePeers(): void {
     const { core, memberId } = this.#driver;
-    // A joining member connects to the members itself. If it was removed again, the leader never connects to it, and
-    // only the members can tell it.
+    // A joining member connects to its peers itself. If it was removed in the meantime, the leader never connects to
+    // it, and it can learn of the removal only by asking.
     const peers = new Map(this.#isBehind ? this.#joinedPeers.map((peer) => [peer.id, peer]) : []);
     // A new address is used when it is committed. Until then, a moving leader needs the responses at its old address.
     for (const { configuration } of core.configurations) {
@@ -129,8 +135,8 @@ export class Membership implements Feature {
   }
 
   /**
-   * The error if this member was removed: its log has a committed configuration without it that is later than those
-   * with it. Null if not. Removal is final, because member ids are never reused.
+   * Returns an error if the log shows that this member was removed: a committed configuration without the member
+   * follows those with it. Otherwise returns null. Removal is final, because member ids are never reused.
    */
   removal(): ReplicaError | null {
     const { core } = this.#driver;
@@ -140,11 +146,12 @@ export class Membership implements Feature {
   }
 
   /**
-   * Called when a peer does not know this member, according to its committed configuration at the log index `asOf`. A
-   * single peer may be wrong or an attacker. So this member stops only when more than half of the other members that it
-   * knows say so. Members that are silent for long do not count, because they may be gone for good. If this member is no
-   * voter in the newest configuration of its log, more than half of those voters are enough, because members that were
-   * removed together with it do not know better.
+   * Called when this member is missing from a peer's committed configuration at the log index `asOf`.
+   *
+   * A single peer may be wrong or an attacker, so this member stops only when a majority of its known peers report the
+   * removal. Peers that stay unreachable do not count, because they may be gone for good. If this member is not a voter
+   * in the newest configuration of its log, a majority of that configuration's voters is enough, because members that
+   * were removed together with it may not know of the removal.
    */
   turnedAway(by: MemberId, asOf: LogIndex): void {
     const nowMs = this.#driver.clock.monotonicMs();
@@ -183,8 +190,8 @@ export class Membership implements Feature {
   }
 
   /**
-   * A leader may count on entries that a new data directory lacks. Then this member has run before, although it was not
-   * published yet: it forgot its votes as well.
+   * Detects lost data from a heartbeat. If the leader counts on entries that a new data directory lacks, this member
+   * has run before, although it never published its start. It has then forgotten its votes as well, and must stop.
    */
   refused(message: Message): void {
     const { core, options } = this.#driver;
@@ -295,8 +302,9 @@ export class Membership implements Feature {
   }
 
   /**
-   * The log index of the first known configuration with this member. Ids are never reused, so a later committed one without it
-   * means that it was removed. The last one would not do: it may be uncommitted, at a higher index than the removal.
+   * The log index of the first known configuration that has this member. Ids are never reused, so a later committed
+   * configuration without the member means that it was removed. The last configuration with the member would not work
+   * here: it may be uncommitted, at a higher index than the removal.
    */
   get #knownAt(): number {
     const { configurations } = this.#driver.core.state;
@@ -320,13 +328,13 @@ export class Membership implements Feature {
     return members.filter((id) => id !== memberId);
   }
 
-  /** The voters of the newest configuration in the log, if this member is none of them. */
+  /** The voters of the newest configuration in the log. Empty if this member is one of them. */
   #remaining(): readonly MemberId[] {
     const voters = this.#driver.core.configurations.at(-1)?.configuration.voters ?? [];
     return voters.includes(this.#driver.memberId) ? [] : voters;
   }
 
-  /** Whether this member has received a message from the other one within an election timeout. */
+  /** Whether this member has received a message from `id` within an election timeout. */
   #isActive(id: MemberId): boolean {
     const { memberId, clock, electionTimeoutMs } = this.#driver;
     const heardMs = this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY;

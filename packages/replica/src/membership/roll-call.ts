@@ -1,12 +1,18 @@
 import type { MemberId } from '@quorate/raft';
 
-/** Resolves to whether a member has answered a new question. Settles within an election timeout, and never rejects. */
+/** Pings a member, and resolves to whether it answered. Settles within an election timeout, and never rejects. */
 export type AskMember = (id: MemberId) => Promise<boolean>;
 
-/** The answers count until so many ticks after the last one. A change that is still not proposed then asks again. */
+/**
+ * The answers expire this many ticks after the last one arrived. A change that is still not proposed then needs a new
+ * roll call.
+ */
 const validTicks = 2;
 
-/** Asks members whether they run now. A recent message does not show that: its sender may have crashed since. */
+/**
+ * Checks which members are alive right now. A recent message does not prove that, because its sender may have crashed
+ * since.
+ */
 export class RollCall {
   readonly #asked: readonly MemberId[];
   #answered: readonly MemberId[] | null = null;
@@ -31,7 +37,7 @@ export class RollCall {
     return this.#answered;
   }
 
-  /** Whether it has asked all of these members, and its answers still count. */
+  /** Whether this roll call includes all of these members, and has not expired. */
   covers(members: readonly MemberId[]): boolean {
     return this.#ticksLeft > 0 && members.every((id) => this.#asked.includes(id));
   }

@@ -9,20 +9,26 @@ import {
 import type { HistoryClaim } from '../../identity/history-claim.ts';
 import type { Peer } from '../../peers/peer-transport.ts';
 
-/** What a process says about its cluster. One without data has the `clusterId` that it would bootstrap. */
+/** What a peer reports about its cluster. A peer without data reports the `clusterId` that it would bootstrap. */
 export type Description = {
   readonly clusterId: bigint;
   /** The member that answers. It may be reached at another URL than that in its configuration. */
   readonly memberId?: MemberId;
-  /** Its last committed configuration, or null if it has none yet. */
+  /** The peer's last committed configuration, or null if it has none yet. */
   readonly committed: LoggedConfiguration | null;
   /** The members that are known to have run. */
   readonly started: readonly MemberId[];
-  /** Whether it has data that it has not read, or cannot read, so that `started` may lack members. False from earlier releases. */
+  /**
+   * Whether the peer has data that it has not read or cannot read, so that `started` may lack members. Earlier releases
+   * always report false.
+   */
   readonly isIncomplete: boolean;
-  /** The sources of a restored cluster. New members keep them, so that clients follow the restore there too. */
+  /**
+   * The ids of the clusters from which this one was restored. New members store them, so that clients recognize the
+   * restore at every member.
+   */
   readonly restoredFrom?: readonly bigint[] | undefined;
-  /** The revision of the restored state before and after the bump, if this member knows them. */
+  /** The revision of the restored state before and after the restore raised it, if the peer knows them. */
   readonly restoredRevisions?:
     | { readonly sourceRevision: number; readonly startRevision: number }
     | undefined;
@@ -32,7 +38,10 @@ export type Description = {
   readonly tokenHash?: bigint | undefined;
 };
 
-/** `rejectsCertificate`: a member runs there, and knows no member for the caller's certificate. */
+/**
+ * A peer that gave no description. With `rejectsCertificate`, a member runs at the URL, but the caller's certificate
+ * matches no member of its cluster.
+ */
 export type NoAnswer = {
   readonly url: string;
   readonly problem: Wording;
@@ -42,7 +51,7 @@ export type Asked = NoAnswer | { readonly url: string; readonly description: Des
 
 export type Running = Description & { readonly url: string; readonly committed: LoggedConfiguration };
 
-/** The answers of running members, the latest configuration first. */
+/** The answers of running members, sorted so that the latest configuration comes first. */
 export function runningOf(asked: readonly Asked[]): readonly Running[] {
   return asked
     .flatMap((each) => ('description' in each ? [{ ...each.description, url: each.url }] : []))
@@ -63,7 +72,7 @@ export function hasUrl(urls: readonly string[], url: string): boolean {
   return urls.some((each) => sameUrl(each, url));
 }
 
-/** The entry of this member in the configuration of another one. */
+/** The entry for this process's peer URL in a peer's committed configuration. */
 export type OwnEntry = {
   readonly address: MemberAddress;
   readonly peers: readonly Peer[];

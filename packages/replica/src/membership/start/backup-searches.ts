@@ -6,10 +6,10 @@ import type { BootstrapGuard } from './bootstrap-guard.ts';
 import type { BackupSource } from './own-backup.ts';
 import type { SearchFacts } from './start-facts.ts';
 
-/** A search that has failed is retried after so many rounds. */
+/** A failed search is retried after this many rounds. */
 const retryRounds = 4;
 
-/** Searches the bucket and the folder beside the rounds of a start, until each has answered or the start ends. */
+/** Searches the bucket and the folder for a backup in the background, until each has answered or the start ends. */
 export class BackupSearches implements Disposable {
   readonly #clock: Clock;
   readonly #roundMs: number;
@@ -25,7 +25,10 @@ export class BackupSearches implements Disposable {
     return this.#searches?.map((factsOf) => factsOf()) ?? null;
   }
 
-  /** Waits for at most one round. What the other members have answered is then too old to bootstrap a cluster on. */
+  /**
+   * Starts the searches, and waits for them for at most one round. After that, the peers' answers are too stale to
+   * justify a bootstrap.
+   */
   async begin(guard: BootstrapGuard | undefined): Promise<void> {
     this.#searches = [];
     if (guard === undefined) return;

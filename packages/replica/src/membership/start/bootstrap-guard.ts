@@ -31,9 +31,9 @@ export type BootstrapGuardOptions = {
   readonly backup: Pick<BackupOptions, 'bucket' | 'sealer'> | undefined;
   readonly folder: BackupSource | undefined;
   readonly startsEmpty: boolean;
-  /** The cluster id that a fixed list with this member gives. Null without such a list. */
+  /** The cluster id that is derived from a static `initial-cluster` that lists this member. Null without such a list. */
   readonly bootstrapId: bigint | null;
-  /** They may need DNS. */
+  /** Asynchronous, because the initial members may have to be discovered by DNS. */
   initialMembers(): Promise<BootstrapIds>;
   /** How the operator restores this backup for this member. */
   restoreStep(backup: OwnBackup): Promise<Wording>;
@@ -55,14 +55,18 @@ type Member = {
   };
 };
 
-/** Later searches pause for a tenth of the member's uptime, within these limits. `troubled`: the last has failed, or found a backup. */
+/**
+ * The pause between background searches is a tenth of the member's uptime, within these limits. `troubled` is the
+ * maximum after a search that failed or found a backup.
+ */
 const pauseMs = { min: 2_000, troubled: 30_000, max: 3_600_000 };
 const compare =
   'Compare both sides first, with "quorate backup list" and "quorate status": if that backup is of another cluster with the same backup URL or folder, such as staging, nothing is lost here, and each needs its own';
 
 /**
- * The backups of a member, as its start sees them. A backup can be out of reach at the bootstrap, so an initial member goes on
- * searching while it runs. `decideLateBackup` says what follows from one that it finds.
+ * Keeps a cluster from starting empty beside its own backup. A backup can be unreachable during the bootstrap, so an
+ * initial member keeps searching while it runs. `decideLateBackup` decides what to do about a backup that is found
+ * then.
  */
 export class BootstrapGuard {
   readonly options: BootstrapGuardOptions;
@@ -94,7 +98,10 @@ export class BootstrapGuard {
     return [];
   }
 
-  /** Takes the searches that have let the member bootstrap. Without any, other initial members have decided, and watch the bucket. */
+  /**
+   * Records the searches that allowed the member to bootstrap. If there are none, other initial members made that
+   * decision, and they keep searching the bucket.
+   */
   bootstraps(passed: readonly SearchFacts[]): void {
     for (const { source, failure, silentMs } of passed.filter(({ answer }) => answer === null)) {
       const reason = failure?.reason ?? `no answer in ${Math.floor(silentMs / 1000)} s`;
@@ -104,7 +111,10 @@ export class BootstrapGuard {
     if (passed.length > 0) this.#note = this.#newNote(passed);
   }
 
-  /** Call it when the member is open. It touches only the data directory, and searches in the background until `stop`. */
+  /**
+   * Starts searching in the background until `stop`. Call it once the member is open. It waits only for the data
+   * directory.
+   */
   async watch(member: Member): Promise<void> {
     const { dataDir, clock, logger } = this.options;
     this.#member = member;
@@ -137,10 +147,10 @@ export class BootstrapGuard {
   #newNote(passed: readonly SearchFacts[]): BootstrapNote {
     const bucket = passed.find(({ option }) => option === 'backup-url');
     return {
-      // What was written since the searches began is not from a cluster that this one has replaced.
+      // A backup that was written after the searches began is not from a cluster that this one has replaced.
       bootstrappedMs: Math.floor(this.options.clock.wallMs() - (passed[0]?.elapsedMs ?? 0)),
       watchesBucket: bucket !== undefined,
-      // Unless all have passed, the others have decided, and may have been told to start empty.
+      // If some search did not pass, other members decided to bootstrap, and they may have had `start-empty`.
       raisesAlarm:
         passed.length === this.#sources.length &&
         passed.some((each) => each.answer === null || isFolder(each)),
@@ -172,7 +182,7 @@ export class BootstrapGuard {
       await this.#searchAgain(member);
     } catch (error) {
       hasFailed = true;
-      // The backup itself reports a bucket or a folder that fails.
+      // Only a debug message, because the code that writes the backups already reports a failing bucket or folder.
       logger.debug(
         { err: error },
         `could not compare this cluster with its backups, and retries: ${messageOf(error)}`,
@@ -184,7 +194,10 @@ export class BootstrapGuard {
     this.#timer = clock.setTimer(delayMs, () => void this.#round(member));
   }
 
-  /** Lets this member find the backup if it loses its data, although its list and token give another cluster id. */
+  /**
+   * Records in the bucket which cluster the initial members now run. A wiped member can then find the backup, although
+   * its list and token yield another cluster id.
+   */
   async #recordInitialMembers(member: Member): Promise<void> {
     const { bootstrapId, backup } = this.options;
     const { clusterId } = member.status();
@@ -233,7 +246,7 @@ export class BootstrapGuard {
       }
       const backup = earlier ?? latest;
       if (backup === null) continue;
-      // Only a cluster that was raised before its first write has this mark.
+      // Only a cluster whose cluster version was raised before its first write has this mark.
       const marksOwnBackups = member.store.times.hasDefaultRetention;
       const decision = decideLateBackup({
         note,

@@ -3,15 +3,21 @@ import type { FileSystem } from '@quorate/storage';
 /** What an initial member must remember to recognize the backup of an earlier timeline. */
 export type BootstrapNote = {
   readonly bootstrappedMs: number;
-  /** Whether it watches the bucket besides its `backup-dir`. */
+  /** Whether the member keeps searching the bucket, in addition to its `backup-dir`. */
   readonly watchesBucket: boolean;
-  /** Whether such a backup can stop the service. False from release 0.4.0, so that an upgrade stops no cluster. */
+  /**
+   * Whether finding such a backup can stop the cluster. False in a note that release 0.4.0 wrote, so that an upgrade
+   * stops no cluster.
+   */
   readonly raisesAlarm: boolean;
-  /** Whether the search of the bucket was given up, and none has cleared it since. False from release 0.5.0. */
+  /**
+   * Whether the bucket search timed out at the start, and no later search has shown that there is no earlier backup.
+   * False in a note that release 0.5.0 wrote.
+   */
   readonly awaitsBucket: boolean;
 };
 
-/** In the data directory. Release 0.4.0 reads only its first line, and earlier ones ignore it. */
+/** The note's file in the data directory. Release 0.4.0 reads only its first line, and earlier releases ignore the file. */
 const fileName = 'backup-founding';
 const alarmLine = 'raises-alarm\n';
 const awaitsLine = 'awaits-bucket\n';
@@ -42,7 +48,7 @@ export async function removeBootstrapNote({ fileSystem, dataDir }: Directory): P
   if ((await fileSystem.list(dataDir)).includes(fileName)) await fileSystem.remove(`${dataDir}/${fileName}`);
 }
 
-/** Null if there is none. Rejects if it cannot be read. */
+/** Resolves with null if there is no note. Rejects if the note cannot be read. */
 export async function readBootstrapNote({ fileSystem, dataDir }: Directory): Promise<BootstrapNote | null> {
   if (!(await fileSystem.list(dataDir)).includes(fileName)) return null;
   const path = `${dataDir}/${fileName}`;

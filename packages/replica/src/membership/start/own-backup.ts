@@ -1,30 +1,33 @@
 import type { SnapshotHeader } from '@quorate/storage';
 
-/** The ids that a list of initial members and a token give. */
+/** The cluster id and member ids that are derived from a list of initial members and a token. */
 export type BootstrapIds = {
   readonly clusterId: bigint;
   readonly members: readonly { readonly id: bigint }[];
 };
 
-/** Whose backup is looked for. */
+/** Describes the cluster whose backup is searched for. */
 export type BackupQuery = {
   readonly initialMembers: BootstrapIds;
-  /** Set if their cluster runs. Then only what began before it counts, and nothing with its history id. */
+  /**
+   * Set if the cluster is already running. The search then ignores backups that began after the bootstrap or carry this
+   * history id.
+   */
   readonly running?: { readonly bootstrappedMs: number; readonly historyId: bigint | undefined };
-  /** Only what a chain had before this time counts. Default: all of it. */
+  /** The search considers only backup objects that were written before this time. Default: all objects. */
   readonly writtenBeforeMs?: number;
   readonly signal: AbortSignal;
   /** Called whenever the bucket or the folder has answered. */
   readonly answered?: () => void;
 };
 
-/** A backup with writes that an empty cluster of these initial members lacks. */
+/** A backup of the initial members' cluster that contains writes, which a newly bootstrapped cluster would lack. */
 export type OwnBackup = {
   readonly kind: 'url' | 'file';
-  /** Holds no secret. */
+  /** The URL or path, without credentials. */
   readonly source: string;
   readonly clusterId: bigint;
-  /** The backup has reached at least this one. */
+  /** A lower bound for the latest revision in the backup. */
   readonly revision: number;
   /** Whether the source also has unrelated clusters, so that a restore must name this one. */
   readonly isShared: boolean;
@@ -33,7 +36,7 @@ export type OwnBackup = {
 /** A bucket or a folder. */
 export type BackupSource = {
   readonly option: 'backup-url' | 'backup-dir';
-  /** Holds no secret. */
+  /** The URL or path, without credentials. */
   readonly source: string;
   readonly search: (query: BackupQuery) => Promise<OwnBackup | null>;
 };
@@ -51,12 +54,12 @@ export function describeBackup({ kind, source, clusterId, revision }: OwnBackup)
     : `${source} is a backup of ${cluster} at revision ${revision}`;
 }
 
-/** The revision of a store in which no key was ever written. It has given out no fencing token. */
+/** The revision of a store in which no key was ever written. Such a store has issued no fencing token. */
 export const emptyRevision = 1;
 
 /**
- * Whether a snapshot has their cluster id, or one of them as a member. A member's id follows from its name, its peer URL and
- * the token, so it outlasts a restore, a recovery and changes to the rest of the list.
+ * Whether a snapshot has the initial members' cluster id, or lists one of them as a member. A member id is derived from
+ * the name, the peer URL and the token, so it survives a restore, a recovery and changes to the rest of the list.
  */
 export function isOfInitialMembers(
   { clusterId, description }: SnapshotHeader,

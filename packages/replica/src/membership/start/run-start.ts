@@ -10,18 +10,24 @@ import type { BootstrapGuard } from './bootstrap-guard.ts';
 import { effectiveState, decideStart } from './decide-start.ts';
 import type { StartDecision, StartFacts, StartMemory, StartOutcome, StartSettings } from './start-facts.ts';
 
-/** The other members, as a process that has no member yet reaches them. */
+/** The network of a process that does not run a member yet. */
 export interface StartPeers {
   readonly port: {
     /** The id with which this process answers. */
     readonly id: MemberId;
-    /** The peer URLs of running members that have greeted it, and the log index of their latest configuration. */
+    /**
+     * The peer URLs of running members that have connected to this process. `heardOf` is their highest configuration
+     * index.
+     */
     readonly greeters: ReadonlySet<string>;
     readonly heardOf: number;
   };
-  /** Resolves within a time limit, and never rejects. */
+  /** Asks a peer to describe its cluster. Resolves within a timeout, and never rejects. */
   ask(url: string): Promise<Asked>;
-  /** Has the cluster add this process, by the member at `url` if any runs. Resolves with the new id if that is known, or rejects. */
+  /**
+   * Asks the cluster to add this process, through the running member at `url` if there is one. Resolves with the new
+   * member id, or with null if that is not known. Rejects if the request fails.
+   */
   requestAdmission(url: string | undefined, admission: Admission): Promise<MemberId | null>;
 }
 
@@ -35,10 +41,13 @@ export type StartHost = {
   readonly onWaiting?: ((reason: string) => void) | undefined;
 };
 
-/** A member that waits says so again when the reason changes, and after this time, in milliseconds. */
+/** A waiting member logs each new reason at once, and repeats a reason after this interval. */
 const reportEveryMs = 60_000;
 
-/** Gathers facts and follows `decideStart`, until that has an outcome. Resolves with null if the signal is aborted. */
+/**
+ * Gathers facts and carries out `decideStart` in rounds, until there is an outcome. Resolves with null if the signal is
+ * aborted.
+ */
 export async function runStart(settings: StartSettings, host: StartHost): Promise<StartOutcome | null> {
   const { bootstrapGuard, clock, logger, signal } = host;
   const { retryMs, gatherMs } = settings.limits;
@@ -56,7 +65,7 @@ export async function runStart(settings: StartSettings, host: StartHost): Promis
     if (!signal?.aborted && decide().kind === 'search-backups') await searches.begin(bootstrapGuard);
     if (signal?.aborted === true) return null;
     const decision = decide();
-    // Initial members that are started together must not lose time.
+    // Poll faster at first, so that initial members that are started together bootstrap without delay.
     const isGathering = effectiveState(known) === 'new' && elapsedMs() < gatherMs;
     switch (decision.kind) {
       case 'open':
@@ -91,7 +100,10 @@ export async function runStart(settings: StartSettings, host: StartHost): Promis
   }
 }
 
-/** Asks the known members, and then those that they name: the list may be years old. */
+/**
+ * Asks the known peers, and then the members in their latest configuration, because `initial-cluster` may be years out
+ * of date.
+ */
 async function askAround(
   known: StartSettings & StartMemory,
   peers: StartPeers,
@@ -124,7 +136,7 @@ async function requestAdmission(
   const slow = clock.setTimer(limits.answerTimeoutMs, () =>
     onWaiting?.('waiting for the cluster to add this member, which needs a running majority of the voters'),
   );
-  // The members take turns, because one may be cut off from the leader.
+  // Ask the members in round-robin order, because one of them may be partitioned from the leader.
   const id = await peers
     .requestAdmission(urls[(round - 1) % urls.length], admission)
     .finally(() => slow.cancel());
@@ -135,7 +147,7 @@ async function requestAdmission(
 
 /** Returns a function that says why the start waits, without flooding the log. */
 function reporter({ clock, logger, onWaiting, signal }: StartHost): (reason: Wording) => void {
-  /** The reasons of different members alternate. */
+  /** A set, because the reason can alternate from round to round as different members are asked. */
   const reported = new Set<string>();
   let sinceMs = clock.monotonicMs();
   return (reason) => {

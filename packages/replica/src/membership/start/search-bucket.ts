@@ -26,9 +26,12 @@ import { emptyRevision, isOfInitialMembers, type OwnBackup, type BackupQuery } f
 
 type Source = { readonly bucket: Bucket; readonly sealer: Sealer };
 
-/** One request to S3. A chain may have twenty times as many segments after its newest snapshot. */
+/**
+ * The most segments to list, which is one request to S3. A chain may have twenty times as many after its newest
+ * snapshot.
+ */
 const segmentsMax = 1_000;
-/** The clusters that are examined at once. */
+/** How many clusters are examined concurrently. */
 const clustersAtOnce = 8;
 
 /**
@@ -113,7 +116,7 @@ class BucketScan {
     return emptyRevision;
   }
 
-  /** Whether the newest snapshot of a cluster has one of the initial members as a member. */
+  /** Whether a cluster's newest snapshot lists one of the initial members. */
   async hasInitialMember(clusterId: bigint): Promise<boolean> {
     for (const chain of await this.#chainsOf(clusterId)) {
       const snapshot = await this.#newestSnapshot(chain);
@@ -124,7 +127,7 @@ class BucketScan {
     return false;
   }
 
-  /** The chains that count, the newest first. */
+  /** The cluster's backup chains, newest first. If the searching cluster is running, its own chains are left out. */
   async #chainsOf(clusterId: bigint): Promise<readonly ChainId[]> {
     const prefix = clusterPrefix(clusterId);
     const folders = await this.list(prefix, (name) => name.slice(prefix.length, -1), { folders: true });
@@ -149,7 +152,10 @@ class BucketScan {
     return objects.findLast(({ wallMs }) => wallMs < writtenBeforeMs);
   }
 
-  /** Null if this member cannot read it. Other clusters in a shared bucket may have their own keys, rights and releases. */
+  /**
+   * Reads a snapshot's header. Null if this member cannot read it: other clusters in a shared bucket may have other
+   * encryption keys, permissions and releases.
+   */
   async #headerOf(name: string): Promise<SnapshotHeader | null> {
     const { bucket, sealer } = this.#source;
     const decoder = new SnapshotFileDecoder(name);

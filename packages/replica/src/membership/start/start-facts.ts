@@ -11,63 +11,72 @@ import type { OwnBackup } from './own-backup.ts';
 export type Ids = { readonly clusterId: bigint; readonly memberId: MemberId };
 export type FormerOwner = Ids & Partial<StoredIdentity>;
 
-/** What a process knows before it asks anybody: its options, and what its data directory holds. */
+/** What a process knows before it asks any peer: its options, and the contents of its data directory. */
 export type StartSettings = {
   readonly name: string;
   readonly peerUrl: string;
-  /** The ids that its list and its token give. */
+  /** The cluster id and member id that are derived from `initial-cluster` and the token. */
   readonly ids: Ids;
-  /** The peer URLs of the others on its list. */
+  /** The peer URLs of the other members in `initial-cluster`. */
   readonly listed: readonly string[];
-  /** Whether the list has its own name. */
+  /** Whether `initial-cluster` contains this member's name. */
   readonly isListed: boolean;
   readonly state: 'new' | 'existing' | 'auto';
   readonly hasSecret: boolean;
-  /** Whether it has a way to ask the cluster to add it. */
+  /** Whether the process can ask the cluster to add it, with a cluster secret or through the `admit` hook. */
   readonly canRequestAdmission: boolean;
-  /** The hash of the token that it was given. Default: it was given none, and joins a cluster with any token. */
+  /** The hash of `initial-cluster-token`. Default: no token was given, and the member joins a cluster with any token. */
   readonly tokenHash?: bigint | undefined;
   readonly waitsForBackup: boolean;
   readonly directory:
     | { readonly kind: 'empty' }
     /** `owner` is null if the identity is damaged too. */
     | { readonly kind: 'unusable'; readonly owner: FormerOwner | null }
-    /** A cluster of this member alone, whose list now names others. */
+    /** The data of a single-member cluster, although `initial-cluster` now lists other members. */
     | { readonly kind: 'lone' };
   readonly limits: StartLimits;
 };
 
 export type StartLimits = {
   readonly answerTimeoutMs: number;
-  /** The pause between two rounds of questions. */
+  /** The pause between two rounds of asking the peers. */
   readonly retryMs: number;
-  /** For how long the member listens before it bootstraps a cluster. Running members greet a lost one at least once a second. */
+  /**
+   * How long the member listens for incoming connections before it bootstraps a cluster. Running members try to
+   * reconnect to a lost peer at least once a second.
+   */
   readonly listenMs: number;
-  /** With the state `new`, for how long it waits for silent initial members. One of them may have been restored. */
+  /**
+   * With the state `new`, how long the member waits for unreachable initial members. One of them may have been
+   * restored.
+   */
   readonly gatherMs: number;
-  /** With the state `existing`, the rounds after which a member that cannot ask to be added gives up. */
+  /** With the state `existing`, the number of rounds after which the start times out. */
   readonly roundsMax: number;
-  /** For how long a bucket or a folder may fail or be silent before its search is given up. */
+  /** How long a bucket or a folder may fail or not respond before the backup search times out. */
   readonly backupTimeoutMs: number;
 };
 
 /** What earlier rounds have established. */
 export type StartMemory = {
-  /** The id that its latest admission has returned. */
+  /** The member id that this process's latest admission request has returned. */
   readonly admittedAs: MemberId | null;
-  /** Whether a running cluster has added it, although it was told that its cluster is new. */
+  /**
+   * Whether the process has the state `new`, but has found a running cluster that it must join instead of
+   * bootstrapping.
+   */
   readonly isAdded: boolean;
-  /** The round since which all initial members are known to be empty beside their backup. */
+  /** The first round in which all initial members were found empty although their cluster has a backup. */
   readonly refusedInRound: number | null;
 };
 
-/** How far the search of a bucket or a folder has come. */
+/** The progress of the search for a backup in one bucket or folder. */
 export type SearchFacts = {
   readonly option: 'backup-url' | 'backup-dir';
   readonly source: string;
   /** Null until the search has ended. */
   readonly answer: 'no-backup' | (OwnBackup & { readonly restoreStep: Wording }) | null;
-  /** The latest failure, and the time from the first to that one. */
+  /** The latest failure, and the time between the first failure and the latest. */
   readonly failure: { readonly reason: Wording; readonly forMs: number } | null;
   readonly silentMs: number;
   readonly elapsedMs: number;
@@ -75,19 +84,19 @@ export type SearchFacts = {
 
 export type StartFacts = StartSettings &
   StartMemory & {
-    /** The peer URLs of the listed members, and of members that have greeted it. */
+    /** The peer URLs of the other listed members, and of running members that have connected to this process. */
     readonly others: readonly string[];
-    /** The answers of the others, and of the members that they name. */
+    /** The answers from `others`, and from further members in the latest configuration that those have reported. */
     readonly asked: readonly Asked[];
-    /** What has answered at its own URL. Null if that was this process, or nobody was asked. */
+    /** The answer from this member's own peer URL. Null if this process answered itself, or if the URL was not asked. */
     readonly atOwnUrl: Asked | null;
-    /** The log index of the latest configuration with which a running member has greeted it. */
+    /** The highest configuration index that a running member has announced when it connected to this process. */
     readonly heardOf: number;
     /** Null until the searches have begun. Empty if there is nothing to search. */
     readonly searches: readonly SearchFacts[] | null;
-    /** From 1. */
+    /** The number of this round, starting at 1. */
     readonly round: number;
-    /** The time from the start until this round's questions, and until now. */
+    /** The time from the start until this round began to ask the peers. `elapsedMs` is the time until now. */
     readonly listenedMs: number;
     readonly elapsedMs: number;
   };
@@ -95,7 +104,10 @@ export type StartFacts = StartSettings &
 /** What a cluster has found in its backups since its bootstrap. */
 export type LateFacts = {
   readonly note: BootstrapNote;
-  /** Whether the cluster's own backups with writes all have its history id, so that any other is of another timeline. */
+  /**
+   * Whether every backup of this cluster that contains writes carries its history id. Any other backup is then of
+   * another timeline.
+   */
   readonly marksOwnBackups: boolean;
   readonly backup: OwnBackup;
   readonly isWrittenBeforeBootstrap: boolean;
@@ -123,7 +135,7 @@ export type RefusalCode =
 /** A decision that ends the start's loop. */
 export type StartOutcome =
   | { readonly kind: 'open' }
-  /** `passed`: the searches that have ended without a backup, or were given up. */
+  /** `passed` has the backup searches that found nothing or timed out. */
   | { readonly kind: 'bootstrap'; readonly passed: readonly SearchFacts[] }
   | { readonly kind: 'join'; readonly joined: Joined }
   | { readonly kind: 'refuse'; readonly code: RefusalCode; readonly reason: Wording };
@@ -131,7 +143,7 @@ export type StartOutcome =
 export type StartDecision =
   | StartOutcome
   | { readonly kind: 'search-backups' }
-  /** One of the members at `urls` must admit it first. */
+  /** One of the members at `urls` must add this process to the cluster first. */
   | { readonly kind: 'request-admission'; readonly admission: Admission; readonly urls: readonly string[] }
-  /** A short wait that is part of a usual start has no reason. */
+  /** `reason` is null for a short wait that is part of a normal start. */
   | { readonly kind: 'wait'; readonly reason: Wording | null; readonly remember?: Partial<StartMemory> };

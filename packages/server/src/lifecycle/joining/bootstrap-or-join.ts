@@ -22,14 +22,14 @@ import { ask } from './ask-member.ts';
 import { requestAdmissionFromPeer } from './peer-admission.ts';
 import { type SecretUse, showsSecret } from './shows-secret.ts';
 
-/** How a program takes part when its member joins by itself. */
+/** Hooks for a program whose member joins a cluster automatically. */
 export type JoiningHooks = {
   /**
-   * Has the cluster add a member without a cluster secret, after removing the one that it `replaces`. It is called again
-   * until the member can join. Default: such a member fails to start.
+   * For a member without a cluster secret: removes the member `replaces`, if there is one, and adds a member at
+   * `peerUrl`. The hook is called again until the member can join. Default: such a member fails to start.
    */
   readonly admit?: ((peerUrl: string, replaces: bigint | null) => Promise<void>) | undefined;
-  /** Called with the reason whenever a member without usable data has to wait for others. */
+  /** Called with the reason whenever a member without usable data has to wait for its peers. */
   readonly onWaiting?: ((reason: string) => void) | undefined;
 };
 
@@ -47,9 +47,9 @@ export type BootstrapOrJoinOptions = JoiningHooks & {
     >;
   /** Set if the directory has data with which the member cannot run. Such a member never bootstraps a cluster. */
   readonly unusable?: { readonly failure: Error; readonly owner: Identity | null };
-  /** Awaited before each request to be added. If it rejects, that request is not sent. */
+  /** Awaited before each admission request. If it rejects, that request is not sent. */
   readonly beforeAdmissionRequest?: () => Promise<void>;
-  /** Other new members ask here. */
+  /** The peer port, on which this process answers other starting members. */
   readonly peerListener: Pick<Listener, 'serve'>;
   readonly links: PeerLinks;
   readonly clock: Clock;
@@ -61,8 +61,9 @@ export type BootstrapOrJoinOptions = JoiningHooks & {
 };
 
 /**
- * The only way in for a member without usable data. Resolves to the member's identity when it joins a cluster, and to null if it
- * bootstraps one. Rejects with a ServerError, or with the failure of unusable data if there is no other member.
+ * Bootstraps or joins a cluster. Every member without usable data starts through this function. Resolves to the
+ * member's identity if it joins a cluster, and to null if it bootstraps one. Rejects with a ServerError, or with
+ * `unusable.failure` if no other member has a copy of the data.
  */
 export async function bootstrapOrJoin(options: BootstrapOrJoinOptions): Promise<Joined | null> {
   const { unusable, configuration } = options;
@@ -76,7 +77,10 @@ export async function bootstrapOrJoin(options: BootstrapOrJoinOptions): Promise<
   throw unusable.failure;
 }
 
-/** Runs the start's loop with the real peers, and meanwhile answers them with `clusterId`. Rejects with `start-cancelled`. */
+/**
+ * Runs `runStart` over the real network, and meanwhile answers peers' inquiries with `clusterId`. Rejects with
+ * `start-cancelled`.
+ */
 export async function startOverNetwork(
   directory: StartSettings['directory'],
   clusterId: bigint,
@@ -114,7 +118,7 @@ function settingsOf(directory: StartSettings['directory'], options: BootstrapOrJ
     initialClusterToken = '',
   } = configuration;
   const listed = initialCluster.filter((each) => each.name !== name).map((each) => each.peerUrl);
-  // Without a peer URL, a new member has nobody to talk to.
+  // A new member that listens on no peer URL cannot have peers, so it bootstraps alone.
   const isAlone =
     directory.kind !== 'lone' && state !== 'existing' && configuration.listenPeerUrls?.length === 0;
   return {

@@ -4,8 +4,8 @@ import { withOrigins } from '../../configuration/origins.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 
 /**
- * Compares a member's configuration with its log, which is right. Returns a warning for each difference, with what to
- * do. After its first start, a member ignores the `initial-...` options.
+ * Compares a member's options with the configuration in its log, which is authoritative. Returns a warning with advice
+ * for each difference. After its first start, a member ignores the `initial-...` options.
  */
 export function compareWithLog(
   configuration: Pick<
@@ -27,7 +27,7 @@ export function compareWithLog(
       advice`the other members call this one at ${own.peerUrls.join(',')}, and not at ${initialAdvertisePeerUrls.join(',')} as ${setting('initial-advertise-peer-urls')} says; if it has moved, ${{ kind: 'move-member', id, peerUrls: initialAdvertisePeerUrls }}`,
     );
   }
-  // With `auto`, initial-cluster goes on naming the initial members, whoever has joined or left since.
+  // With `auto`, `initial-cluster` is expected to keep listing the initial members, even after membership changes.
   if (initialClusterState === 'auto') return warnings;
   const others = initialCluster.filter((member) => member.name !== name).map((member) => member.peerUrl);
   const loggedOthers = logged.addresses.filter((address) => address.id !== self);

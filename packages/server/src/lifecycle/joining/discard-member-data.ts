@@ -13,8 +13,8 @@ export async function ownerOf(dataDir: string): Promise<bigint | null> {
 }
 
 /**
- * Deletes the data of a member that must never run again. The directory can then have a new member. No process may use
- * it. Rejects with a `ServerError`.
+ * Deletes the data of a member that must never run again, so that a new member can use the directory. No process may be
+ * using the directory. Rejects with a `ServerError`.
  */
 export async function discardMemberData(dataDir: string): Promise<void> {
   try {

@@ -3,11 +3,12 @@ import type { Identity } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 
 /**
- * The identity of a member. An existing data directory has it. With a new one, `join` returns it if the member joins a
- * cluster, and null if it bootstraps one. The configuration has it then.
+ * Returns a member's identity. An existing data directory stores it (`found`). For a new directory, `join` returns the
+ * identity if the member joins a cluster. If `join` returns null, the member bootstraps, and the identity comes from
+ * the configuration.
  *
- * If the directory belongs to another member, this returns the identity from the configuration, and the caller finds
- * the difference. Changes of the cluster since the directory was created do not matter, because the log has them.
+ * If the directory belongs to another member, this returns the identity from the configuration, and the caller detects
+ * the mismatch. Membership changes since the directory was created do not matter, because the log has them.
  */
 export async function memberIdentity(
   configuration: ServerConfiguration,

@@ -4,7 +4,8 @@ import { admit } from '@quorate/replica/internal';
 import { type Application, inquire, type Verdict } from '../../network/peer/inquiry.ts';
 import { ask, type AskOptions } from './ask-member.ts';
 
-// Both sides of an admission at the peer port, which the holders of the cluster secret use.
+// The client and server sides of an admission request at the peer port. Only members with the cluster secret can make
+// one.
 
 type Host = Pick<AskOptions, 'links' | 'clock' | 'logger' | 'signal'>;
 
@@ -24,8 +25,9 @@ export async function requestAdmissionFromPeer(
 }
 
 /**
- * Admits a caller that holds the secret. It must answer at the URL that it claims, so that a copied configuration or a
- * wrong address removes nobody. `replica` is null while this member starts.
+ * Admits a caller that has the cluster secret. The caller must answer a callback at the peer URL that it claims, so
+ * that a copied configuration or a wrong address cannot remove a healthy member. `replica` is null while this member
+ * starts.
  */
 export async function admitCaller(
   replica: Replica | null,

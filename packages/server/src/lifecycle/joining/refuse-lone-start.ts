@@ -19,16 +19,23 @@ type LoneStartOptions = Pick<
   readonly initialMembers: () => Promise<ServerConfiguration>;
   readonly configuration: ServerConfiguration;
   readonly fileSystem: FileSystem;
-  /** A program can correct its list, so it is also refused for a member that is left over or recovered. */
+  /**
+   * An embedded member without a cluster secret is checked more strictly, because its program can correct the list. It
+   * is also refused if it is the last member of a larger cluster, or was recovered.
+   */
   readonly isEmbedded?: boolean | undefined;
 };
 
-/** For so long a member answers before it refuses its start. New members that are started with it ask within this time. */
+/**
+ * How long a member answers inquiries before it refuses to start. New members that are started together with it ask
+ * within this time.
+ */
 const warningMs = 2_000;
 
 /**
- * Rejects with `runs-alone` if a member that has run alone now has a list with others. They would bootstrap a second cluster,
- * and clients would take both for one. A member that is left over from its list may start. Writes nothing.
+ * Prevents split brain: rejects with `runs-alone` if a member that has run alone now lists other members. Those would
+ * bootstrap a second cluster, and clients would mistake the two clusters for one. The last remaining member of a larger
+ * cluster may start. Writes nothing.
  */
 export async function refuseLoneStart(identity: Identity, options: LoneStartOptions): Promise<void> {
   const { name, dataDir, initialCluster, discovery } = options.configuration;
@@ -55,14 +62,20 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
   });
 }
 
-/** Tells the others on the list that this member has data, so that they refuse too, and bootstrap no empty cluster. */
+/**
+ * Tells the listed peers that this member has data, so that they also refuse to start instead of bootstrapping an empty
+ * cluster.
+ */
 async function warnOthers({ clusterId }: Identity, options: LoneStartOptions): Promise<void> {
   using answers = new NewMemberAnswers({ ...options, clusterId, hasData: true });
   options.peerListener.serve((socket) => answers.accept(socket));
   await sleep(options.clock, warningMs, options.signal);
 }
 
-/** The member's entry in its log, if it has no others there and had none in its list. */
+/**
+ * The member's address in its log, if the log has no other members and its previous list had none either. Otherwise
+ * null.
+ */
 async function loneAddress(
   identity: Identity,
   { configuration, fileSystem, isEmbedded }: LoneStartOptions,
@@ -72,7 +85,7 @@ async function loneAddress(
   const isFirstList = configuration.discovery === null && clusterId === configuration.clusterId;
   const hadOthers = lastStart?.wasListedAlone === false || isFirstList;
   if (!isStrict && (hadOthers || wasRecovered(identity) || identity.joinedAt !== undefined)) return null;
-  // Opening reports a missing log.
+  // A missing log is reported later, when the directory is opened.
   if (!(await fileSystem.list(configuration.dataDir)).includes('log')) return null;
   const { image } = await findLog(fileSystem, `${configuration.dataDir}/log`);
   const lists = [image.snapshot ?? [], image.entries.configurations]
@@ -83,14 +96,15 @@ async function loneAddress(
   const isForced = isStrict && configuration.forceNewCluster && !isForceSpent(identity);
   if (own === undefined || (members.length > 1 && !isForced)) return null;
   if (isStrict || lastStart !== undefined) return own;
-  // Earlier releases did not record the list, but the cluster's id depends on the first one.
+  // Earlier releases did not record the list. But the cluster id is derived from the first list, so it shows whether
+  // that had only this member.
   const initialMembers = [{ name, peerUrl: lists[0]?.[0]?.peerUrls[0] ?? '' }];
   const wasBootstrappedAlone =
     clusterIdentity(configuration.initialClusterToken, initialMembers).clusterId === clusterId;
   return wasBootstrappedAlone && lists.every(({ length }) => length === 1) ? own : null;
 }
 
-/** With `auto`, the others may join this member. */
+/** Whether the listed peers will join this member. That needs the state `auto`, and all of them must be empty. */
 async function willJoin({ clusterId }: Identity, options: LoneStartOptions): Promise<boolean> {
   if (options.configuration.initialClusterState !== 'auto') return false;
   const configuration = await options.initialMembers();

@@ -15,7 +15,7 @@ export type Loss = {
   readonly failure: Error;
 };
 
-/** Null if a new member in the same directory would not help. */
+/** Classifies a failure as a loss of the member's data. Null if replacing the member would not fix the failure. */
 export function lossOf(failure: Error): Loss | null {
   const cause = failure instanceof ServerError ? failure.cause : failure;
   if (cause instanceof StorageError && cause.code === 'damaged') {
@@ -37,8 +37,8 @@ type ReplaceOptions = Omit<BootstrapOrJoinOptions, 'configuration'> & {
 };
 
 /**
- * Gives the directory to a new member. The old data stays as it is until a majority has committed the removal of its
- * owner, because until then it may be the last copy. Rejects like `bootstrapOrJoin`, or with a StorageError.
+ * Replaces the directory's owner with a new member. The old data is untouched until a quorum has committed the owner's
+ * removal, because until then it may be the last copy. Rejects like `bootstrapOrJoin`, or with a StorageError.
  */
 export async function replaceMember({ kind, reason, failure }: Loss, options: ReplaceOptions): Promise<void> {
   const { configuration, fileSystem, random, logger } = options;

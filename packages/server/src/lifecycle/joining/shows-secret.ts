@@ -4,7 +4,10 @@ export type SecretUse = Partial<
   Pick<ServerConfiguration, 'clusterSecret' | 'peerSecurity' | 'listenPeerUrls'>
 >;
 
-/** Whether the member shows its peers a certificate of the cluster secret, which lets it admit itself. */
+/**
+ * Whether the member presents a peer certificate that is derived from the cluster secret, which lets it request its own
+ * admission.
+ */
 export function showsSecret({ clusterSecret, peerSecurity, listenPeerUrls = [] }: SecretUse): boolean {
   return clusterSecret !== undefined && peerSecurity?.own === null && listenPeerUrls.length > 0;
 }

@@ -14,9 +14,10 @@ type Options = Omit<BootstrapOrJoinOptions, 'configuration'> & {
 };
 
 /**
- * Like `bootstrapOrJoin`, for a locked directory with an unfinished restore. The member may join a running cluster, which has the data.
- * Unless it has `start-empty`, it bootstraps none, and rejects with `backup-exists`: a program that restores its backup on that code
- * repeats the restore. The files of the restore are deleted only if the member starts.
+ * Like `bootstrapOrJoin`, for a locked directory with an unfinished restore. The member may join a running cluster,
+ * which has the data. Without `start-empty` it never bootstraps, and rejects with `backup-exists` instead, so a program
+ * that restores its backup on that code retries the restore. The files of the restore are deleted only if the member
+ * starts.
  */
 export async function startAfterUnfinishedRestore(options: Options): Promise<Joined | null> {
   const { configuration, fileSystem, logger } = options;
