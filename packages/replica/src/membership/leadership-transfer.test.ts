@@ -6,7 +6,7 @@ import { LeadershipTransfer } from './leadership-transfer.ts';
 const second = toMemberId(2n);
 const third = toMemberId(3n);
 
-test('the end of a replaced transfer does not end the new one', async () => {
+test('abandoning a superseded leadership transfer does not end the current transfer', async () => {
   const transfer = new LeadershipTransfer();
   const replaced = transfer.begin(second, { deadlineMs: 100 });
   const running = transfer.begin(third, { deadlineMs: 100 });

@@ -29,11 +29,11 @@ function configuration(voters: readonly MemberId[], learners: readonly MemberId[
   return { voters, outgoingVoters: [], learners, learnersNext: [], addresses };
 }
 
-/** A cluster of two, as its leader sees it, and what its core is given. */
+/** The leader's view of a two-member cluster, and the inputs that its core has received. */
 class Scene {
   readonly changes = new MembershipChanges(proposalId, 10);
   readonly given: Input[] = [];
-  /** The questions to other members, each with the function that answers it. */
+  /** The pending roll-call pings, each with the function that answers it. */
   readonly asked: ((runs: boolean) => void)[] = [];
   refuses = false;
   /** Whether something else must come before a new configuration. */
@@ -148,7 +148,7 @@ describe('a change of membership at the leader', () => {
     await assert.rejects(second, { code: 'unhealthy-cluster' });
   });
 
-  test('promotes a learner by itself only when that has just answered', async () => {
+  test('promotes a learner automatically only if the learner has just answered a roll call', async () => {
     for (const runs of [false, true]) {
       const scene = new Scene();
       const present = configuration([n1], [n2]);
@@ -165,7 +165,7 @@ describe('a change of membership at the leader', () => {
     }
   });
 
-  test('has no effect when another entry was committed there', async () => {
+  test('has no effect when another entry was committed at its index', async () => {
     const scene = new Scene();
     const done = scene.changes.begin([add], { deadlineMs: 100 });
     scene.turn();
@@ -201,7 +201,7 @@ describe('a change of membership at the leader', () => {
     await assert.rejects(done, { code: 'not-leader' });
   });
 
-  test('is uncertain when a snapshot of another leader has replaced the log where it was', async () => {
+  test('has an unknown outcome when a snapshot of another leader has replaced its entry', async () => {
     const scene = new Scene();
     const done = scene.changes.begin([add], { deadlineMs: 100 });
     scene.turn();
@@ -235,7 +235,7 @@ describe('a change of membership at the leader', () => {
     await assert.rejects(done, { code: 'timed-out' });
   });
 
-  test('is uncertain when it was proposed, but not seen to commit', async () => {
+  test('has an unknown outcome when it was proposed, but not seen to commit', async () => {
     const scene = new Scene();
     const done = scene.changes.begin([add], { deadlineMs: 100 });
     scene.turn();

@@ -64,13 +64,13 @@ describe('a plan', () => {
     }
   });
 
-  test('needs no joint phase for one vote', () => {
+  test('needs no joint consensus to change one voter', () => {
     const { configuration: next } = planChange([remove(3)], view(configuration([1, 2, 3])));
     assert.deepEqual([next.voters, next.outgoingVoters], [[id(1), id(2)], []]);
     assert.equal(next.addresses.length, 2);
   });
 
-  test('is joint for more votes, and keeps the addresses of leaving members until it ends', () => {
+  test('uses joint consensus to change several voters, and keeps the addresses of leaving members meanwhile', () => {
     const current = configuration([1, 2, 3], [4]);
     const { configuration: next } = planChange([{ kind: 'promote', id: id(4) }, remove(3)], view(current));
     assert.deepEqual(next.voters, [id(1), id(2), id(4)]);
@@ -110,7 +110,7 @@ describe('a plan is refused', () => {
     assert.equal(refusal([remove(3)], view(three, { unstarted: [2] })), 'not-enough-started-members');
   });
 
-  test('if too few of them run, but not if it removes one that does not run', () => {
+  test('if too few of the remaining voters run, but not if it removes a voter that is down', () => {
     assert.equal(refusal([remove(3)], view(three, { down: [2] })), 'unhealthy-cluster');
     assert.equal(refusal([remove(2)], view(three, { down: [2] })), null);
   });
@@ -137,7 +137,7 @@ describe('a plan is refused', () => {
     assert.equal(planChange([remove(3), add('n5', false)], above).configuration.learners.length, 2);
   });
 
-  test('as a whole if one of its changes is', () => {
+  test('as a whole if one of its changes is refused', () => {
     assert.equal(refusal([add('n5', false), remove(8)], view(three)), 'member-not-found');
   });
 });
@@ -166,7 +166,7 @@ describe('a promotion is due', () => {
     assert.equal(plan?.configuration.addresses.at(-1)?.becomesVoter, undefined);
   });
 
-  test('not for one that lags, nor for one that was added as a learner', () => {
+  test('not for a learner that lags, nor for a permanent learner', () => {
     assert.equal(duePromotion(view(waiting, { down: [9] })), null);
     assert.equal(duePromotion(view(configuration([1, 2, 3], [4]))), null);
   });

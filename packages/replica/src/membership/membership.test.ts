@@ -39,7 +39,7 @@ function follower(cluster: ReplicaCluster, leader: Replica): Replica {
   return cluster.member(Number(id));
 }
 
-/** Adds a member at whoever is asked, and starts it. */
+/** Adds a member through an existing one, and starts the new member. */
 async function grow(cluster: ReplicaCluster, asked: Replica, asLearner = false): Promise<Replica> {
   const outcome = await change(cluster, asked, { ...newcomer, becomesVoter: !asLearner });
   const [id] = outcome.added;
@@ -108,7 +108,7 @@ describe('a new member', () => {
     });
   });
 
-  test('can restart before it has caught up, and does not take itself for removed', async () => {
+  test('can restart before it has caught up, and does not conclude that it was removed', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();
     const { added } = await change(cluster, leader, newcomer);
@@ -232,7 +232,7 @@ describe('a removed member', () => {
     assert.equal('code' in error && error.code, 'removed');
   });
 
-  test('learns it from the only member left that it knows', async () => {
+  test('learns of its removal from the only member left that it knows', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();
     const { memberId } = leader.status();
@@ -253,7 +253,7 @@ describe('a removed member', () => {
     assert.equal('code' in error && error.code, 'removed');
   });
 
-  test('learns it from the remaining members, even if another one is removed with it', async () => {
+  test('learns of its removal from the remaining members, even if another one is removed with it', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();
     const remaining = leader.status().memberId;
@@ -268,7 +268,7 @@ describe('a removed member', () => {
     assert.equal('code' in error && error.code, 'removed');
   });
 
-  test('learns it from the voters if it is a learner, even if another learner is removed with it', async () => {
+  test('learns of its removal from the voters if it is a learner, even if another learner is removed with it', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();
     const remaining = leader.status().memberId;
@@ -288,7 +288,7 @@ describe('a removed member', () => {
     assert.equal('code' in error && error.code, 'removed');
   });
 
-  test('does not believe one of several voters if it is a learner', async () => {
+  test('does not stop on the report of one of several voters if it is a learner', async () => {
     await using cluster = await ReplicaCluster.start({ members: 4 });
     const leader = await cluster.awaitLeader();
     const learner = follower(cluster, leader);
@@ -395,7 +395,7 @@ describe('a removed member', () => {
     }
   }
 
-  test('learns it when it comes back', async () => {
+  test('learns of its removal when it comes back', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();
     const { memberId } = follower(cluster, leader).status();
@@ -406,7 +406,7 @@ describe('a removed member', () => {
     assert.equal('code' in error && error.code, 'removed');
   });
 
-  test('learns it even if its log has a later configuration that was never committed', async () => {
+  test('learns of its removal even if its log has a later configuration that was never committed', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();
     const { memberId } = leader.status();
@@ -428,7 +428,7 @@ describe('a removed member', () => {
     assert.equal('code' in error && error.code, 'removed');
   });
 
-  test('learns it from the members of the configuration with which it joined, even with an empty log', async () => {
+  test('learns of its removal from the members of the configuration with which it joined, even with an empty log', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();
     const { added } = await change(cluster, leader, newcomer);
@@ -497,7 +497,7 @@ test('a change that waits for a leader is answered when the member stops', async
   }
 });
 
-test('an initial member that lost its data before it was published stops when the leader misses its entries', async () => {
+test('an initial member that lost its data before it was published stops when the leader counts on entries that it lacks', async () => {
   await using cluster = await ReplicaCluster.start({ members: 3, identity: { unpublished: true } });
   const leader = await cluster.awaitLeader();
   const wiped = follower(cluster, leader).status().memberId;

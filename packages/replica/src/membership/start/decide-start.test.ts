@@ -18,7 +18,7 @@ function running(voting: MemberAddress[], learning: MemberAddress[] = []): Descr
   return { ...empty, started: voters, committed: { index: toLogIndex(5), configuration } };
 }
 
-/** By default, an empty member with a secret that has listened for long enough, and has no backups. A listed member without an answer is silent. */
+/** By default, an empty member with a secret that has listened for long enough, and has no backups. A listed member without an answer is unreachable. */
 function decide(answers: Record<string, Description>, more: Partial<StartFacts> = {}): string {
   const { others = ['b', 'c'] } = more;
   const decision = decideStart({
@@ -91,7 +91,7 @@ test('a member that was given a token joins only a cluster with that token', () 
   assert.equal(decide({ b: production }), 'voter for null');
 });
 
-test('unusable data is replaced only by its own timeline', () => {
+test('unusable data is replaced only in a cluster of the same timeline', () => {
   const damaged = unusable({ ...ids, history: { id: 1n, index: 3 } });
   const of = (id: bigint) => ({ ...running([a, b, c]), history: history(id) });
   assert.equal(decide({ b: of(1n), c: of(1n) }, damaged), 'voter for 1');
@@ -125,7 +125,7 @@ test('an initial member without data joins the restored cluster that lists it', 
   assert.equal(decide({}, told), 'bootstrap');
 });
 
-test('a member that is told to be new bootstraps nothing beside a cluster that answers', () => {
+test('a member with the state new does not bootstrap a second cluster beside a running one', () => {
   const other = (description: Description): Description => ({ ...description, clusterId: 8n });
   assert.equal(decide({ b: other(running([b])), c: empty }, told), 'not-added');
   assert.equal(decide({ b: other({ ...empty, isIncomplete: true }), c: empty }, told), 'not-added');
@@ -135,7 +135,7 @@ test('a member that is told to be new bootstraps nothing beside a cluster that a
   assert.equal(
     decide({ b: waiting }, told),
     'bootstrap',
-    'an initial member with a wrong token holds nobody up',
+    'an initial member with a wrong token does not block the bootstrap',
   );
   const history = { id: 5n, index: 3, isCommitted: true, durableCommit: 3 };
   assert.equal(decide({ b: { ...waiting, history } }, told), 'clusters-differ');
@@ -164,7 +164,7 @@ test('an initial member joins a restored cluster whose members have their config
   assert.equal(decide({ b: restored, c: changed }), 'voter for 1');
 });
 
-test('a disk that was set back joins only a cluster that has its last entry', () => {
+test('a member with a rolled-back disk joins only a cluster that has its last entry', () => {
   const own = { id: 5n, index: 3 };
   const former = { ...ids, history: own, keptEntry: { index: 20, termId: 1n } };
   const beside = (durableCommit: number, id: bigint) => {
@@ -198,12 +198,12 @@ const found = search({ answer: backup });
 
 for (const [rule, answers, facts, expected] of [
   ['all listed members are empty', allEmpty, {}, 'bootstrap'],
-  ['it has not listened for greetings yet', allEmpty, early, 'wait'],
-  ['a listed member is silent', { b: empty }, {}, 'wait'],
-  ['a member with later data has greeted it', allEmpty, { heardOf: 2 }, 'wait'],
-  ['it is not on its list', allEmpty, { isListed: false }, 'wait'],
-  ['the others have begun its cluster', { b: begun, c: empty }, found, 'bootstrap'],
-  ['another process runs at its URL', { b: cluster }, twin, 'wait'],
+  ['unlisted members have not had time to connect', allEmpty, early, 'wait'],
+  ['a listed member is unreachable', { b: empty }, {}, 'wait'],
+  ['a member with later data has connected', allEmpty, { heardOf: 2 }, 'wait'],
+  ['initial-cluster does not list this member', allEmpty, { isListed: false }, 'wait'],
+  ["the peers already run this member's cluster", { b: begun, c: empty }, found, 'bootstrap'],
+  ["another process runs at this member's URL", { b: cluster }, twin, 'wait'],
   ['two clusters answer', { b: without, c: { ...without, clusterId: 8n } }, {}, 'clusters-differ'],
   [
     'the cluster has another token',
@@ -212,66 +212,76 @@ for (const [rule, answers, facts, expected] of [
     'clusters-differ',
   ],
   ['two timelines answer', { b: named(1n), c: named(2n) }, {}, 'wait'],
-  ['the cluster lacks it', { b: without }, {}, 'voter for null'],
+  ['the cluster lacks this member', { b: without }, {}, 'voter for null'],
   [
-    'the cluster lacks it, and it cannot request admission',
+    'the cluster lacks this member, and it cannot request admission',
     { b: without },
     { canRequestAdmission: false },
     'not-added',
   ],
-  ['it has run before', { b: cluster }, {}, 'voter for 1'],
+  ['a wiped member has run before', { b: cluster }, {}, 'voter for 1'],
   [
-    'it has run before, and cannot request admission',
+    'a wiped member has run before, and cannot request admission',
     { b: cluster },
     { canRequestAdmission: false },
     'already-started',
   ],
-  ['a majority confirms its admission', { b: added }, { admittedAs: successor.id }, 'join'],
-  ['a restored cluster lists it', { b: restored, c: empty }, {}, 'join'],
+  ['a majority confirms the admission', { b: added }, { admittedAs: successor.id }, 'join'],
+  ['a restored cluster lists this member', { b: restored, c: empty }, {}, 'join'],
   ['new: all have answered', allEmpty, { ...told, ...early }, 'bootstrap'],
-  ['new: a member is silent at first', { b: empty }, { ...told, ...early }, 'wait'],
-  ['new: a member stays silent', { b: empty }, told, 'bootstrap'],
+  ['new: a peer is unreachable at first', { b: empty }, { ...told, ...early }, 'wait'],
+  ['new: a peer stays unreachable', { b: empty }, told, 'bootstrap'],
   ['new: a restored state is loading', { b: loading }, told, 'wait'],
-  ['new: a cluster without it answers', { b: without }, told, 'not-added'],
-  ['new: the cluster that has added it is silent', {}, { ...told, isAdded: true }, 'wait'],
+  ['new: a cluster without this member answers', { b: without }, told, 'not-added'],
+  ['new: the cluster that has added this member is unreachable', {}, { ...told, isAdded: true }, 'wait'],
   ['existing: nobody is listed', {}, { ...existing, ...alone }, 'cluster-unreachable'],
   ['existing: all are empty', allEmpty, existing, 'wait'],
-  ['existing: its rounds are over', {}, { ...existing, round: 60 }, 'cluster-unreachable'],
-  ['existing: a silent member may know it', { b: without }, existing, 'wait'],
-  ['existing: nobody knows it', { b: without, c: without }, existing, 'not-added'],
-  ['existing: it was added', { b: added }, existing, 'join'],
-  ['existing: it was added with another name', { b: added }, { ...existing, name: 'z' }, 'not-added'],
+  ['existing: the start has timed out', {}, { ...existing, round: 60 }, 'cluster-unreachable'],
+  ['existing: an unreachable peer may know this member', { b: without }, existing, 'wait'],
+  ['existing: no peer knows this member', { b: without, c: without }, existing, 'not-added'],
+  ['existing: this member was added', { b: added }, existing, 'join'],
+  [
+    'existing: this member was added with another name',
+    { b: added },
+    { ...existing, name: 'z' },
+    'not-added',
+  ],
   ['unusable: all others are empty', allEmpty, unusable(ids), 'wait'],
-  ['unusable: a member may still greet it', {}, { ...unusable(ids), ...alone, ...early }, 'wait'],
+  ['unusable: an unlisted member may still connect', {}, { ...unusable(ids), ...alone, ...early }, 'wait'],
   ['unusable: there is no other member', {}, { ...unusable(ids), ...alone }, 'unusable-data'],
   ['unusable: the cluster has another timeline', { b: named(2n) }, unusable(ids), 'other-history'],
   ['lone: all others are empty', allEmpty, lone, 'open'],
-  ['lone: a member is silent', { b: empty }, lone, 'wait'],
+  ['lone: a peer is unreachable', { b: empty }, lone, 'wait'],
   ['lone: a member has data', { b: without }, lone, 'runs-alone'],
   ['backup: not searched yet', allEmpty, { searches: null }, 'search-backups'],
   ['backup: there is none', allEmpty, search({ answer: 'no-backup' }), 'bootstrap'],
   ['backup: the search is slow', allEmpty, search({ silentMs: 19_999 }), 'wait'],
-  ['backup: the bucket stays silent', allEmpty, search({ silentMs: 20_000 }), 'bootstrap'],
+  ['backup: the bucket times out', allEmpty, search({ silentMs: 20_000 }), 'bootstrap'],
   ['backup: the bucket fails', allEmpty, failing(19_999), 'wait'],
   ['backup: the bucket goes on failing', allEmpty, failing(20_000), 'bootstrap'],
   ['backup: wait-for-backup', allEmpty, { ...failing(20_000), waitsForBackup: true }, 'wait'],
   ['backup: found, and no other member', {}, { ...found, ...alone }, 'backup-exists'],
-  ['backup: found, and a member is silent', { b: empty }, { ...found, ...told }, 'wait'],
+  ['backup: found, and a peer is unreachable', { b: empty }, { ...found, ...told }, 'wait'],
   ['backup: found, and all are empty', allEmpty, found, 'wait, refusedInRound 7'],
   [
-    'backup: found, and the others must hear it',
+    'backup: found, and the peers need time to refuse too',
     allEmpty,
     { ...found, refusedInRound: 4 },
     'wait, refusedInRound 4',
   ],
   [
-    'backup: found, and the others have begun since',
+    'backup: found, and the peers have bootstrapped since',
     { b: begun, c: empty },
     { ...found, ...early, refusedInRound: 3 },
     'wait, refusedInRound null',
   ],
-  ['backup: found, and the others have heard it', allEmpty, { ...found, refusedInRound: 3 }, 'backup-exists'],
-  ['backup: found, and the others have refused', {}, { ...found, refusedInRound: 3 }, 'backup-exists'],
+  [
+    'backup: found, and the peers have had time to refuse',
+    allEmpty,
+    { ...found, refusedInRound: 3 },
+    'backup-exists',
+  ],
+  ['backup: found, and the peers have refused', {}, { ...found, refusedInRound: 3 }, 'backup-exists'],
 ] as const) {
   test(`${rule}: ${expected}`, () => assert.equal(decide(answers, facts), expected));
 }
@@ -279,7 +289,7 @@ for (const [rule, answers, facts, expected] of [
 const answered = { note: { raisesAlarm: true, awaitsBucket: false } };
 
 for (const [rule, facts, expected] of [
-  ['its search was given up', {}, 'raise-alarm'],
+  ['the search at the start timed out', {}, 'raise-alarm'],
   ['the bucket has answered', answered, 'fail-doctor'],
   ['the URL is a folder', { ...answered, backup: { ...backup, source: 'file:///b' } }, 'raise-alarm'],
   [
@@ -288,10 +298,10 @@ for (const [rule, facts, expected] of [
     'raise-alarm',
   ],
   ['its first write came after the bootstrap', { isWrittenBeforeBootstrap: false }, 'fail-doctor'],
-  ['others have decided', { note: { raisesAlarm: false, awaitsBucket: true } }, 'fail-doctor'],
-  ['it may be the own one', { marksOwnBackups: false }, 'fail-doctor'],
+  ['other members decided to bootstrap', { note: { raisesAlarm: false, awaitsBucket: true } }, 'fail-doctor'],
+  ["it may be this cluster's own backup", { marksOwnBackups: false }, 'fail-doctor'],
 ] as const) {
-  test(`a backup turns up, and ${rule}: ${expected}`, () => {
+  test(`a backup is found after the bootstrap, and ${rule}: ${expected}`, () => {
     const missed = {
       note: { raisesAlarm: true, awaitsBucket: true },
       marksOwnBackups: true,

@@ -116,7 +116,7 @@ const named = (...urls: readonly string[]): readonly InitialMember[] =>
   urls.map((peerUrl, index) => ({ name: `n${index + 1}`, peerUrl }));
 
 describe('a member without data', () => {
-  test('bootstraps the cluster when all initial members are there, and not before', async () => {
+  test('bootstraps the cluster only when all initial members answer', async () => {
     const [first, second, third] = await Promise.all([openPort(), openPort(), openPort()]);
     const initialMembers = named(first.url, second.url, third.url);
     const loggers = [new RecordingLogger(), new RecordingLogger()] as const;
@@ -136,7 +136,7 @@ describe('a member without data', () => {
     await Promise.all([...early, found('n3', third)]);
   });
 
-  test('says what it waits for whenever that changes, and not at each attempt', async (context) => {
+  test('logs the reason for waiting when it changes, and not at each retry', async (context) => {
     const port = await openPort();
     let inquiries = 0;
     let reply: Reply = { configuration: null, started: [] };
@@ -165,7 +165,7 @@ describe('a member without data', () => {
     assert.equal(await position('n1', port, named(port.url)), null);
   });
 
-  test('starts late in the cluster that the others have bootstrapped', async () => {
+  test('takes its initial id in a cluster that its peers have already bootstrapped', async () => {
     const port = await openPort();
     let configuration: Configuration | null = null;
     const other = await running(0n, () => null);
@@ -209,7 +209,7 @@ describe('a member without data', () => {
     async function beside(reply: (url: string, runningUrl: string) => Reply): Promise<unknown> {
       const port = await openPort();
       const url: string = await running(0xc1n, () => reply(port.url, url));
-      // One initial member does not answer: it cannot hide what the other one knows.
+      // One initial member is unreachable. The answer of the other initial member must still count.
       return position('n1', port, named(port.url, url, 'http://127.0.0.1:1'));
     }
 
@@ -243,7 +243,7 @@ describe('a member without data', () => {
       });
     });
 
-    test('does not join because of a member that does not know that it has run', async () => {
+    test('does not join on the word of a lagging peer that does not know that this member has run', async () => {
       const port = await openPort();
       const own = self(port.url);
       let voters: MemberAddress[] = [];
@@ -286,7 +286,7 @@ describe('a member without data', () => {
     await assert.rejects(waiting, { code: 'start-cancelled' });
   });
 
-  test('bootstraps nothing while a running member greets it that none of the others knows', async () => {
+  test('does not bootstrap while an unlisted running member connects to it', async () => {
     const [port, second] = await Promise.all([openPort(), openPort()]);
     const initialMembers = named(port.url, second.url);
     const [self] = clusterIdentity('token', initialMembers).members;
@@ -296,7 +296,7 @@ describe('a member without data', () => {
     const stop = new AbortController();
     const logger = new RecordingLogger();
     const waiting = position('n1', port, initialMembers, { logger, signal: stop.signal, listenMs: 60_000 });
-    // It joined later, so its configuration is not the first one. Its cluster was recovered, and has another id.
+    // The running member joined after the bootstrap, so it has a later configuration. Its cluster was recovered, and has another id.
     const own = {
       clusterId: 0xc2n,
       self: toMemberId(9n),
@@ -313,7 +313,7 @@ describe('a member without data', () => {
     await assert.rejects(waiting, { code: 'start-cancelled' });
   });
 
-  test('bootstraps nothing while a member with data cannot say yet who has run', async () => {
+  test('does not bootstrap while a peer with data cannot yet report which members have run', async () => {
     const port = await openPort();
     // Such a member repairs its state machine, or has not read its log yet. It may know no configuration at first.
     const replies: Reply[] = [];
@@ -341,7 +341,7 @@ describe('a member without data', () => {
   });
 });
 
-describe('a member that is told to be new', async () => {
+describe('a member with the state new', async () => {
   async function start(other: string, options: Partial<Parameters<typeof bootstrapOrJoin>[0]>) {
     const { url, listener } = await openPort();
     const initialCluster = named(url, other);
@@ -360,7 +360,7 @@ describe('a member that is told to be new', async () => {
     named(await running(2n, () => null), await running(2n, () => null)),
   ).members;
 
-  test('notices a cluster while it waits for its backup, and ends that search', async () => {
+  test('notices a running cluster during the backup search, and cancels the search', async () => {
     let search: AbortSignal | undefined;
     const reply = { configuration: bootstrapConfiguration(others), started: [] };
     const { result } = await start(await running(2n, () => (search ? reply : null)), {
@@ -380,7 +380,7 @@ describe('a member that is told to be new', async () => {
     assert.equal(search?.aborted, true);
   });
 
-  test('bootstraps nothing when the cluster that has added it falls silent', async () => {
+  test('does not bootstrap when the cluster that has added it becomes unreachable', async () => {
     const replies: Reply[] = [];
     const { url, result } = await start(await running(2n, () => replies.pop() ?? null), {});
     const added = { id: toMemberId(5n), name: '', peerUrls: [url] };

@@ -117,7 +117,7 @@ describe('a member that joins a cluster', () => {
     });
   });
 
-  test('retries the question while a member that may know it does not answer', async () => {
+  test('keeps retrying while a peer that may know this member is unreachable', async () => {
     const logger = new RecordingLogger();
     const url = await answering(description(5, notAdded));
     await assert.rejects(join([url, nobody], logger), { code: 'cluster-unreachable' });
@@ -137,7 +137,7 @@ describe('a member that joins a cluster', () => {
     await assert.rejects(join([await answering(learner)]), { code: 'already-started' });
   });
 
-  test('does not take the word of one member that may lag behind, which would let a wiped voter start empty', async () => {
+  test('needs confirmation from a quorum, because one lagging peer could let a wiped voter start empty', async () => {
     const voters = [{ id: n1 }, { id: toMemberId(2n) }, { id: toMemberId(3n) }];
     const lagging = await answering(description(7, configuration(voters, [{ id: n4, url: own }])));
     await assert.rejects(join([lagging]), { code: 'cluster-unreachable', message: /until a majority/ });
