@@ -261,7 +261,7 @@ test('a large conditional put with a TTL succeeds although its signal is aborted
     const cancel = new AbortController();
     await client.put('first', '');
     const put = client.put('a', 'x'.repeat(2000), { ifRevision: 0, ttlSeconds: 600, signal: cancel.signal });
-    await client.put('a', 'later', { ifRevision: 1 }).catch((error) => assert.equal(error.code, 'conflict'));
+    await assert.rejects(client.put('a', 'later', { ifRevision: 1 }), conflict);
     cancel.abort();
     assert.equal((await put).lease, (await client.get('a'))?.lease);
   }));
@@ -272,7 +272,7 @@ test('a transaction without room for its ifRevisions checks them before its comm
     const copy = (count) =>
       client.transact(async (tx) => {
         for (let n = 0; n < count; n += 1)
-          tx.put(`to/${n}`, `${await tx.get(`from/${n}`)}`, { ifRevision: 0 });
+          tx.put(`to/${n}`, (await tx.get(`from/${n}`))?.text() ?? '', { ifRevision: 0 });
       });
     await assert.rejects(copy(129), { code: 'too-many-operations' });
     await copy(70);
