@@ -12,8 +12,8 @@ import { TestCluster } from '../system/harness/test-cluster.ts';
 import { ConsoleBrowser } from './harness/console-browser.ts';
 import { DailyLife } from './harness/daily-life.ts';
 
-/** Of a picture, in pixels. The list of changes is long. */
-const heightMax = 1_100;
+/** The greatest height of a picture, in pixels. The page Cluster then ends below its first row of plots. */
+const heightMax = 928;
 
 const [seconds = '150', directory = join(import.meta.dirname, '../../docs/images')] = process.argv.slice(2);
 if (noBrowser !== false) throw new Error(noBrowser);
