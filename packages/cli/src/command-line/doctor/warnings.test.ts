@@ -54,6 +54,8 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'server/src/lifecycle/announce.ts': ['tls'],
   'server/src/lifecycle/change-engine.ts': [event],
   'server/src/lifecycle/joining/replace-member.ts': [down, event],
+  'server/src/lifecycle/joining/replacement-request.ts': [event],
+  'server/src/lifecycle/joining/start-after-restore.ts': [event],
   'server/src/lifecycle/repairing-server.ts': [down, down, down],
   'server/src/network/listen/descriptor-reserve.ts': [recurs],
   'server/src/network/listen/refusal-log.ts': [recurs],
