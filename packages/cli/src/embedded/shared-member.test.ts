@@ -158,3 +158,20 @@ test('a process that is not the host logs in, saves a backup, and shares the res
   await restoreMember({ dataDir, shared: true }, { file });
   assert.equal((await (await open({ dataDir, user })).client.get('key', patient))?.text(), 'value');
 });
+
+test('a process whose own options fail at a takeover does not stop the others', async (context) => {
+  const { open, directory } = await setUp(context);
+  await using occupant = createServer().listen(0, '127.0.0.1');
+  await once(occupant, 'listening');
+  const host = await open();
+  const wrong = await open({ listenClientUrls: [`http://127.0.0.1:${occupant.address().port}`] });
+  const others = [await open(), await open()];
+  await host.close();
+  // Whichever process takes over first, the wrong one has its turn when the right ones have closed.
+  for (const member of others) {
+    await member.client.increment('count', 1, patient);
+    await member.saveBackup(join(directory, 'backup'));
+    await member.close();
+  }
+  assert.equal((await wrong.failed).code, 'port-in-use');
+});

@@ -110,8 +110,10 @@ export class Sender implements LegSender {
     if ((await route.connection.connect(waitMs, signal)) !== 'gave-up') return null;
     this.health.reportUnavailable(route);
     const endpoint = route.endpoint.address;
-    const message = `${endpoint} is not available: no connection in time`;
-    return { error: new QuorateError('unavailable', message, { endpoint }), advice: 'next-endpoint' };
+    const { member = endpoint, trouble = null } = route.connection.condition?.() ?? {};
+    const message = `${member} ${trouble?.cause ?? 'is not available: no connection in time'}`;
+    const details = { endpoint, ...(trouble !== null && { hint: trouble.hint }) };
+    return { error: new QuorateError('unavailable', message, details), advice: 'next-endpoint' };
   }
 
   /**
