@@ -27,6 +27,7 @@ import { ReplicaError } from '../replica-error.ts';
 import { leaderFailure } from './leader-failure.ts';
 import { MembershipChanges, type MembershipView } from './membership-changes.ts';
 import { chooseSuccessor } from './successor.ts';
+import { removedError } from './removed-error.ts';
 
 /**
  * The most entries by which a learner may lag behind the leader's commit index to be promoted. Replicating that many
@@ -142,7 +143,7 @@ export class Membership implements Feature {
     const { core } = this.#driver;
     const isOut =
       (core.committedConfiguration?.index ?? 0) > this.#knownAt && !core.configurations.some(this.#namesSelf);
-    return isOut ? this.#removed() : null;
+    return isOut ? removedError(this.#driver.memberId) : null;
   }
 
   /**
@@ -165,14 +166,7 @@ export class Membership implements Feature {
       const judges = members.filter((id) => !isLate || hasDismissed(id) || this.#isActive(id));
       return judges.filter(hasDismissed).length * 2 > judges.length;
     });
-    if (isBelieved) this.#leave(this.#removed());
-  }
-
-  #removed(): ReplicaError {
-    return new ReplicaError(
-      'removed',
-      advice`member ${formatMemberId(this.#driver.memberId)} was removed from the cluster; to have it back, ${{ kind: 'rejoin' }}`,
-    );
+    if (isBelieved) this.#leave(removedError(this.#driver.memberId));
   }
 
   /**

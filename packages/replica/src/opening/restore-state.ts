@@ -3,14 +3,16 @@ import { advice } from '@quorate/protocol/internal';
 import { toError } from '@quorate/protocol/internal/realms';
 import type { MemberAddress, SnapshotDescription } from '@quorate/raft';
 import { type IncomingSnapshot, StorageError } from '@quorate/storage';
+import { removedError } from '../membership/removed-error.ts';
 import type { ReplicaOptions } from '../options/replica-options.ts';
 import { ignoredEvents } from '../peers/shared-transport.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { loadSnapshot, type LoadSnapshotParts } from './load-snapshot.ts';
+import { RemovalWatch } from './removal-watch.ts';
 import { type ReceiverDriver, type SnapshotDemand, SnapshotReceiver } from '../snapshot/snapshot-receiver.ts';
 
 export type RestoreStateOptions = Omit<LoadSnapshotParts, 'directory'> &
-  Pick<ReplicaOptions, 'memberId' | 'snapshots' | 'connect' | 'starting'>;
+  Pick<ReplicaOptions, 'memberId' | 'joinedAt' | 'snapshots' | 'connect' | 'starting'>;
 
 /** After this time without progress in milliseconds, the next peer is asked. Then the pause between peers. */
 const patienceMs = 2_000;
@@ -25,7 +27,7 @@ const pauseMs = 500;
  *   not take part in consensus until its state machine is restored.
  *
  * Returns the snapshot if it has replaced the whole log. Rejects with `inconsistent-data` if there is no other member,
- * with `stopped` if the start is cancelled, or like `loadSnapshot`.
+ * with `removed` if the others have removed this one, with `stopped` if the start is cancelled, or like `loadSnapshot`.
  */
 export async function restoreState(options: RestoreStateOptions): Promise<SnapshotDescription | null> {
   const { store, log } = options;
@@ -80,6 +82,8 @@ async function fetchSnapshot(options: RestoreStateOptions, index: number): Promi
   try {
     for (let attempt = 0; !(await fetching.tryPeer(attempt)); attempt += 1) {
       if (starting?.aborted === true) throw new ReplicaError('stopped', 'the start was cancelled');
+      // Peers refuse the connections of a removed member, so it would ask for ever.
+      if (fetching.removal.isRemoved) throw removedError(options.memberId);
       if (attempt === peers.length)
         logger.warn({ index }, 'no member has a snapshot for this one yet, will keep asking');
       await new Promise<void>((resolve) => void clock.setTimer(pauseMs, resolve));
@@ -91,6 +95,7 @@ async function fetchSnapshot(options: RestoreStateOptions, index: number): Promi
 }
 
 class Fetching implements SnapshotDemand {
+  readonly removal: RemovalWatch;
   readonly #peers: readonly MemberAddress[];
   readonly #index: number;
   readonly #receiver: SnapshotReceiver;
@@ -101,7 +106,14 @@ class Fetching implements SnapshotDemand {
     const { snapshots, clock, logger, connect } = options;
     this.#peers = peers;
     this.#index = index;
-    const transport = connect(ignoredEvents);
+    this.removal = new RemovalWatch(
+      options,
+      peers.map(({ id }) => id),
+    );
+    const transport = connect({
+      ...ignoredEvents,
+      turnedAway: (peer, asOf) => this.removal.turnedAway(peer, asOf),
+    });
     transport.setPeers(
       peers.map(({ id, peerUrls }) => ({ id, urls: peerUrls })),
       null,
@@ -110,7 +122,8 @@ class Fetching implements SnapshotDemand {
       options: { snapshots: { ...snapshots, transfer: { ...snapshots.transfer, patienceMs } } },
       clock,
       logger,
-      callPeer: async (peer, request, call) => transport.call(peer, request, call),
+      callPeer: async (peer, request, call) =>
+        this.removal.observe(peer, transport.call(peer, request, call)),
       nameOf: (id) => peers.find((peer) => peer.id === id)?.name ?? id.toString(16),
       fail: (error) => {
         this.#failure = toError(error);

@@ -12,9 +12,10 @@ import {
 import { seededRandom } from '@quorate/raft/testing';
 import { DataDirectory, SnapshotDirectory, WriteAheadLog } from '@quorate/storage';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
-import type { PeerRequest, ResponseTo } from '../peers/peer-call.ts';
+import { PeerCallError, type PeerRequest, type ResponseTo } from '../peers/peer-call.ts';
 import type { PeerEvents, PeerTransport } from '../peers/peer-transport.ts';
 import { type MemberOptions, openMember } from '../open-member.ts';
+import { ReplicaError } from '../replica-error.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { defaultLimits } from '../testing/replica-cluster.ts';
 import { defaultCompactionPolicy, defaultTransferLimits } from '../options/snapshot-options.ts';
@@ -23,13 +24,16 @@ import { silentLogger } from '../testing/silent-logger.ts';
 const clusterId = 7n;
 const memberId = toMemberId(1n);
 const peer = toMemberId(2n);
-const configuration: Configuration = {
-  voters: [memberId, peer],
-  outgoingVoters: [],
-  learners: [],
-  learnersNext: [],
-  addresses: [memberId, peer].map((id) => ({ id, name: `m${id}`, peerUrls: [`http://127.0.0.1:238${id}`] })),
-};
+
+function configurationOf(voters: readonly MemberId[]): Configuration {
+  return {
+    voters,
+    outgoingVoters: [],
+    learners: [],
+    learnersNext: [],
+    addresses: voters.map((id) => ({ id, name: `m${id}`, peerUrls: [`http://127.0.0.1:238${id}`] })),
+  };
+}
 
 function storeAt(index: number): Store {
   const store = Store.open(new MemoryEngine());
@@ -41,7 +45,7 @@ function storeAt(index: number): Store {
  * A member that has lost its state machine. Its log goes from 5 to 12, and says that a snapshot of entry 9 was durable.
  * Its peer gives it one of entry 6, of this cluster.
  */
-async function memberToRepair(peersCluster: bigint) {
+async function memberToRepair(peersCluster: bigint, configuration = configurationOf([memberId, peer])) {
   const random = seededRandom(1);
   const fileSystem = new MemoryFileSystem(new MemoryDisk({ random }));
   const term = toTerm(2);
@@ -111,6 +115,40 @@ test('a member that cannot start after it has fetched a snapshot closes its tran
   const { options, clock, line } = await memberToRepair(8n);
   await assert.rejects(clock.settling(openMember(options)), { code: 'inconsistent-data' });
   assert.ok(line.isClosed);
+});
+
+/** A peer turns the member away as of this index, cannot be reached, or knows the member and has no snapshot for it. */
+type Stance = number | 'down' | 'busy';
+
+/** The code with which the start fails, if it is cancelled after a minute. */
+async function endOfRepairAmong(stances: readonly Stance[]): Promise<unknown> {
+  const peers = new Map(stances.map((stance, at) => [toMemberId(BigInt(at + 2)), stance]));
+  const { options, clock } = await memberToRepair(clusterId, configurationOf([memberId, ...peers.keys()]));
+  const connect = (events: PeerEvents): PeerTransport => ({
+    ...options.connect(events),
+    call: async (to) => {
+      const stance = peers.get(to);
+      if (typeof stance === 'number') events.turnedAway(to, toLogIndex(stance));
+      throw new PeerCallError(stance === 'busy' ? 'overloaded' : 'not-connected', 'no snapshot');
+    },
+  });
+  const cancel = new AbortController();
+  clock.setTimer(60_000, () => cancel.abort());
+  const end = openMember({ ...options, connect, starting: cancel.signal }).catch((error: unknown) => error);
+  while (!cancel.signal.aborted) await clock.advance(200);
+  const error = await clock.settling(end);
+  return error instanceof ReplicaError ? error.code : error;
+}
+
+test('a member without a state machine stops if most peers that it reaches have removed it', async () => {
+  assert.equal(await endOfRepairAmong([13, 13, 'busy']), 'removed');
+  assert.equal(await endOfRepairAmong(['down', 13, 'down']), 'removed');
+});
+
+test('a member without a state machine keeps asking if its removal is not certain', async () => {
+  assert.equal(await endOfRepairAmong([13, 'busy']), 'stopped');
+  assert.equal(await endOfRepairAmong([8, 8]), 'stopped', 'these peers may not know yet that it was added');
+  assert.equal(await endOfRepairAmong(['down', 'down']), 'stopped');
 });
 
 test('no snapshot is made of a state machine that is older than the last one or what is asked for', async () => {
