@@ -95,6 +95,13 @@ export class DataSender<Stream extends SendingStream> {
     this.resume();
   }
 
+  /** Sends pieces as they are, none of which is empty. Nothing may follow, but the trailers. */
+  sendLastPieces(stream: Stream, pieces: readonly Uint8Array[]): void {
+    stream.isEnding = true;
+    for (const piece of pieces) this.#wait(stream, piece);
+    this.resume();
+  }
+
   /** Says that nothing follows what was sent, but the trailers. */
   end(stream: Stream): void {
     stream.isEnding = true;
