@@ -22,6 +22,10 @@ const versionTag = 32;
 const valueTag = 42;
 const leaseTag = 48;
 
+/** The longest varint of a safe integer. */
+const numberMaxBytes = 8;
+/** Up to this length, a loop copies bytes faster than a view can be made for them. */
+const loopMaxBytes = 64;
 /** An entry adds 7 tags, 3 lengths of up to 5 bytes, up to 7 bytes for the create revision and 2 for the lease. */
 const addedMaxBytes = 31;
 
@@ -41,28 +45,31 @@ export function writeEntry(
   const versionAt = skipVarint(header, ageAt);
   const leaseAt = skipVarint(header, versionAt);
   const keyAt = flags === flagLease ? leaseAt + 8 : leaseAt;
+  const modRevisionBytes = ageAt - 1;
+  const versionBytes = leaseAt - versionAt;
   const keyBytes = header.length - keyAt;
-  const modRevision = readVarint(header, 1);
-  const createRevision = modRevision - readVarint(header, ageAt);
-  const version = readVarint(header, versionAt);
+  const createRevision = readVarint(header, 1) - readVarint(header, ageAt);
   const isPut = (flags === 0 || flags === flagLease) && keyBytes > 0 && createRevision >= 0;
-  if (!isPut || Math.max(modRevision, version) > Number.MAX_SAFE_INTEGER) return null;
+  if (!isPut || modRevisionBytes > numberMaxBytes || versionBytes > numberMaxBytes) return null;
   const lease = flags === flagLease ? leaseField(leaseOf(header)) : null;
   const length =
     fieldBytes(keyBytes) +
     keyBytes +
     fieldBytes(createRevision) +
-    fieldBytes(modRevision) +
-    fieldBytes(version) +
+    (1 + modRevisionBytes) +
+    (1 + versionBytes) +
     fieldBytes(value.length) +
     value.length +
     (lease?.length ?? 0);
   let at = writeField(memory, start, kvsTag, length);
   at = writeField(memory, at, keyTag, keyBytes);
-  memory.set(header.subarray(keyAt), at);
-  at = writeField(memory, at + keyBytes, createRevisionTag, createRevision);
-  at = writeField(memory, at, modRevisionTag, modRevision);
-  at = writeField(memory, at, versionTag, version);
+  at = copy(header, keyAt, header.length, memory, at);
+  at = writeField(memory, at, createRevisionTag, createRevision);
+  // A header has these two numbers as protobuf's varints, and neither is 0 in a put.
+  memory[at] = modRevisionTag;
+  at = copy(header, 1, ageAt, memory, at + 1);
+  memory[at] = versionTag;
+  at = copy(header, versionAt, leaseAt, memory, at + 1);
   at = writeField(memory, at, valueTag, value.length);
   memory.set(value, at);
   at += value.length;
@@ -113,6 +120,14 @@ function leaseField(lease: bigint): number[] {
   }
   field.push(low);
   return field;
+}
+
+/** Returns the end of the copy. */
+function copy(from: Uint8Array, start: number, end: number, to: Uint8Array, at: number): number {
+  const length = end - start;
+  if (length > loopMaxBytes) to.set(from.subarray(start, end), at);
+  else for (let index = 0; index < length; index += 1) to[at + index] = from[start + index] as number;
+  return at + length;
 }
 
 /** Protobuf leaves out a field whose number or length is 0. */
