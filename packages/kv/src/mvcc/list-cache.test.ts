@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { RangeResponse } from '@quorate/protocol';
 import fc from 'fast-check';
 import type { StoredRecord } from '../engine/engine.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { KeyIndex } from '../index/key-index.ts';
 import { LeaseTable } from '../leases/lease-table.ts';
 import { ListCache } from './list-cache.ts';
-import type { ListEntry } from './list-entry.ts';
 import { encodeHeader } from './record.ts';
 import { initialState } from '../store-state.ts';
 import { VersionedMap } from './versioned-map.ts';
@@ -15,18 +13,10 @@ import { VersionedMap } from './versioned-map.ts';
 const bufferBytes = 64 * 1024;
 
 function recordOf(position: number, valueBytes: number): StoredRecord {
-  const key = new Uint8Array((position % 300) + 1).fill(position);
   return {
-    header: encodeHeader({ modRevision: 2, createRevision: 2, version: 1, lease: 0n }, key),
+    header: new Uint8Array((position % 300) + 1).fill(position),
     value: new Uint8Array(valueBytes).fill(position + 1),
   };
-}
-
-/** Makes the record of an entry again. */
-function decode(entry: ListEntry | undefined): StoredRecord | undefined {
-  if (entry === undefined) return undefined;
-  const [keyValue] = RangeResponse.decode(entry.memory.subarray(entry.start, entry.end)).kvs;
-  return { header: encodeHeader(keyValue, keyValue.key), value: keyValue.value };
 }
 
 describe('the cache for lists', () => {
@@ -38,8 +28,8 @@ describe('the cache for lists', () => {
     map.compact(1);
     assert.equal(map.listed.get(1), undefined);
     map.listed.add(2, recordOf(2, 100));
-    assert.deepEqual([map.listed.get(1), decode(map.listed.get(2))], [undefined, recordOf(2, 100)]);
-    assert.deepEqual(decode(answered), recordOf(1, 100));
+    assert.deepEqual([map.listed.get(1), map.listed.get(2)], [undefined, recordOf(2, 100)]);
+    assert.deepEqual(answered, recordOf(1, 100));
   });
 
   test('returns only what was added, and the latest of it always', () => {
@@ -54,12 +44,12 @@ describe('the cache for lists', () => {
           const record = recordOf(position, valueBytes);
           added.set(position, record);
           cache.add(position, record);
-          const found = decode(cache.get(position));
+          const found = cache.get(position);
           if (valueBytes < 16_000) assert.deepEqual(found, record);
           else if (found !== undefined) assert.deepEqual(found, record);
         }
         for (const [position, record] of added) {
-          const found = decode(cache.get(position));
+          const found = cache.get(position);
           if (found !== undefined) assert.deepEqual(found, record);
         }
       }),
@@ -80,7 +70,21 @@ describe('the cache for lists', () => {
     const held = cache.get(1);
     for (let position = 2; position <= 1000; position += 1) cache.add(position, recordOf(position, 1000));
     assert.equal(cache.get(1), undefined);
-    assert.deepEqual(decode(held), recordOf(1, 1000));
+    assert.deepEqual(held, recordOf(1, 1000));
+  });
+
+  test('has a record either as it is or as an entry', () => {
+    const cache = new ListCache(bufferBytes);
+    const header = encodeHeader(
+      { modRevision: 2, createRevision: 2, version: 1, lease: 0n },
+      Uint8Array.of(7),
+    );
+    const record = { header, value: Uint8Array.of(1, 2, 3) };
+    cache.add(1, record);
+    assert.deepEqual([cache.get(1), cache.getEntry(1)], [record, undefined]);
+    cache.addEntry(1, record);
+    const { memory, valueStart, valueEnd } = cache.getEntry(1);
+    assert.deepEqual([cache.get(1), memory.subarray(valueStart, valueEnd)], [undefined, record.value]);
   });
 
   test('keeps nothing without memory', () => {
