@@ -20,6 +20,26 @@ function recordOf(position: number, valueBytes: number): StoredRecord {
 }
 
 describe('the cache for lists', () => {
+  test('forgets the entries of a buffer that it has replaced for a damaged record', () => {
+    const recordAt = (revision: number): StoredRecord => ({
+      header: encodeHeader(
+        { modRevision: revision, createRevision: revision, version: 1, lease: 0n },
+        Buffer.from('k'),
+      ),
+      value: new Uint8Array(15_000),
+    });
+    const cache = new ListCache(2 * bufferBytes);
+    for (let position = 1; position <= 8; position += 1) cache.addEntry(position, recordAt(position));
+    assert.equal(cache.has(1), true);
+    const damaged = recordAt(9);
+    damaged.header[0] = 4;
+    cache.addEntry(9, damaged);
+    assert.deepEqual(
+      [1, 5, 9].map((position) => cache.has(position)),
+      [false, true, false],
+    );
+  });
+
   test('is emptied by a compaction, and answers keep their records', () => {
     const engine = Object.defineProperty(new MemoryEngine(), 'isPersistent', { value: true });
     const map = new VersionedMap(engine, new KeyIndex(), new LeaseTable(), initialState, 64 * 1024 * 1024);
