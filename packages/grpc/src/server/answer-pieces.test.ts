@@ -78,6 +78,18 @@ test('the buffers of an answer count in full while it is read slowly', async () 
   assert.equal(client.memoryBytes, memoryBytes);
 });
 
+test('the copy of an answer counts in full while it is read slowly', async () => {
+  const [parts, roomBytes] = [partsOf(new Array(8).fill(33_000)), 5 * bufferBytes];
+  const client = await askFor(parts, roomBytes);
+  for (let time = 0; time < 5; time += 1) {
+    assert.equal(roomBytes - client.memoryBytes, lengthOf(parts));
+    await allow(client, 40_000);
+    client.server.sweep();
+  }
+  await assertAnswered(client, parts);
+  assert.equal(client.memoryBytes, roomBytes);
+});
+
 test('an answer in parts that nobody reads is dropped with its memory', async () => {
   const client = await askFor(partsOf([60_000, 60_000]));
   for (let sweep = 0; sweep < 4; sweep += 1) client.server.sweep();
