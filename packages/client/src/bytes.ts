@@ -5,7 +5,10 @@ import { describeType, QuorateError } from './quorate-error.ts';
 /** A key or value as an argument. A string stands for its UTF-8 encoding. */
 export type Bytes = string | Uint8Array;
 
-/** V8 allocates arrays up to this size on its heap. Filling one by hand is ten times faster than a TextEncoder. */
+/**
+ * Strings up to this length are encoded by a loop. V8 allocates such a short Uint8Array on its heap, and filling it in
+ * a loop is ten times faster than calling a TextEncoder.
+ */
 const shortMaxBytes = 64;
 
 const encoder = new TextEncoder();
@@ -33,13 +36,14 @@ function encodeText(text: string): Uint8Array {
 }
 
 /**
- * A Buffer whose `slice` copies, as that of a Uint8Array does. Programs may treat the bytes from embedded members and
- * live entries as either type. Node.js does not let a class extend Buffer, so the prototypes are linked by hand.
+ * A Buffer whose `slice` copies the bytes, like `Uint8Array.slice` and unlike `Buffer.slice`. A program may treat the
+ * bytes that it gets from an embedded member or a live value as a Buffer or as a Uint8Array, and both must work.
+ * Node.js does not let a class extend Buffer, so the prototypes are linked by hand.
  */
 class CopyingBuffer extends Uint8Array<ArrayBufferLike> {
   static {
     Object.setPrototypeOf(CopyingBuffer.prototype, Buffer.prototype);
-    // Deep comparisons and serializers recognize a Buffer by its constructor.
+    // Inherit `constructor` from Buffer, because deep comparisons and serializers recognize a Buffer by that property.
     Reflect.deleteProperty(CopyingBuffer.prototype, 'constructor');
   }
 

@@ -1,8 +1,8 @@
 import type { QuorateClient } from '@quorate/client';
 
 /**
- * A cluster member that runs inside this process. With `shared`, it runs in one of the processes that have opened its
- * directory, which is called the host.
+ * A cluster member that runs inside this process. With the option `shared`, several processes open the same data
+ * directory, and only one of them runs the member. That process is called the host.
  */
 export type EmbeddedMember = AsyncDisposable & {
   /**
@@ -16,8 +16,8 @@ export type EmbeddedMember = AsyncDisposable & {
    */
   readonly clientUrls: readonly string[];
   /**
-   * Whether this member is the Raft leader, as far as it knows. With `shared`, all processes see the same value, so use
-   * `client.lead` to elect one process.
+   * Whether this member is the Raft leader, as far as it knows. With `shared`, all processes share one member and see
+   * the same value, so it cannot single out a process. Use `client.lead` for that.
    */
   readonly isLeader: boolean;
   /**

@@ -1,5 +1,6 @@
 import type { PemSource, TlsOptions, UserOptions } from '@quorate/client';
-// Importing from the server's entry point would pull the type declarations of the whole server into this package.
+// Do not import from the server's entry point here: that would pull the type declarations of the whole server into this
+// package.
 import type { Logger } from '@quorate/replica';
 
 /** A logger whose methods take the message first, such as `console`. */
@@ -52,8 +53,8 @@ export type OpenMemberOptions = {
   readonly electionTimeoutMs?: number;
   /**
    * Lets members replace a silent leader after as little as this many milliseconds, if its heartbeats have been steady.
-   * Set it, to 400 for example, only if your program never blocks its event loop for that long. Default: members wait the
-   * full `electionTimeoutMs`.
+   * Set it, to 400 for example, only if your program never blocks its event loop for that long. Without this option,
+   * members wait the full `electionTimeoutMs`.
    */
   readonly electionTimeoutMinMs?: number;
   /** A leader hands over to a healthy member with a higher priority: a whole number from -1,000 to 1,000. Default 0. */
@@ -70,21 +71,22 @@ export type OpenMemberOptions = {
   readonly slowRequestThresholdMs?: number;
   /**
    * Backs up every change within seconds, to `file:///FOLDER` or `s3://BUCKET/PREFIX`. Give all members the same URL.
-   * Further backup options, such as `backup-key-file`, go into `settings`. Default: there is no continuous backup.
+   * Further backup options, such as `backup-key-file`, go into `settings`. Without this option, there is no continuous
+   * backup.
    */
   readonly backupUrl?: string | URL;
   /**
-   * True to start with an empty store although `backupUrl` or `settings['backup-dir']` has a backup of this cluster, or
-   * although a restore into `dataDir` did not finish. Otherwise such a start fails with the code `backup-exists`. Set it
-   * for one start only. It deletes the files of an unfinished restore, and nothing else. Default false.
+   * Lets the member start with an empty store in two cases that otherwise fail with the code `backup-exists`: when
+   * `backupUrl` or `settings['backup-dir']` has a backup of this cluster, and when a restore into `dataDir` did not
+   * finish. Set it for one start only. It deletes the files of an unfinished restore, and nothing else. Default false.
    */
   readonly startEmpty?: boolean;
   /** The user that `client` logs in as, if authentication is on. */
   readonly user?: UserOptions;
   /**
    * The TLS settings with which `client` connects to the `https` client URLs of other members. It connects to them only
-   * for one-round-trip writes. Default: use `clusterSecret` if given; otherwise trust Node.js's default CAs, and present
-   * no client certificate.
+   * for one-round-trip writes. Without this option, the client takes its TLS settings from `clusterSecret`. Without
+   * either, it trusts Node.js's default CAs, and presents no client certificate.
    */
   readonly clientTls?: TlsOptions<PemSource>;
   /** Other options of `quorate serve` by name, such as `{ 'snapshot-count': 5_000 }`. */
@@ -92,7 +94,8 @@ export type OpenMemberOptions = {
   /**
    * Receives the member's log messages. A pino logger gets fields and a message, and applies its own level. Any other
    * logger, such as `console`, gets lines of text at level `info` and above. `settings['log-level']` sets the lowest
-   * level for both kinds. Default: messages are dropped, but failures of the continuous backup cause process warnings.
+   * level for both kinds. Without a logger, messages are dropped, but failures of the continuous backup cause process
+   * warnings.
    */
   readonly logger?: Logger | TextLogger;
   /** Cancels `openMember` when aborted. Has no effect after it has resolved. */
@@ -128,7 +131,10 @@ export type BackupMoment = {
   readonly index?: number;
   /** The id of a cluster in hexadecimal, if the backup has several. */
   readonly cluster?: string;
-  /** The name of a timeline, if the backup has several. */
+  /**
+   * The name of the backup chain to restore from, if the backup has several. A chain is a snapshot and the unbroken
+   * series of changes after it.
+   */
   readonly chain?: string;
   /** As in `RestoreOptions`. */
   readonly bumpRevision?: number;
@@ -143,7 +149,10 @@ export type WantedMoment = Omit<BackupMoment, 'at'> & {
 /** What `restoreMemberAt` has taken from a continuous backup. */
 export type RestoredMoment = {
   readonly revision: number;
-  /** When the old cluster recorded this state, or else the closest earlier state that has a timestamp. */
+  /**
+   * When the old cluster recorded this state. If the state has no timestamp, this is the time of the closest earlier
+   * state that has one.
+   */
   readonly time: Date;
   /**
    * Identifies the restored point exactly, so that you can restore further members to it. That is optional: they can also

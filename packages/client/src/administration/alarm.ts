@@ -52,7 +52,8 @@ export async function readAlarms(caller: Caller, options: CallOptions): Promise<
 export async function clearAlarm(caller: Caller, alarm: Alarm, options: CallOptions): Promise<void> {
   const request = { action: AlarmRequest_AlarmAction.DEACTIVATE, ...fromAlarm(alarm) };
   const method = maintenanceService.methods.alarm;
-  // No client session can be opened during the alarm STALE, so send this write without one.
+  // Writes normally use a client session, but none can be opened during the alarm STALE. So clear that alarm without
+  // one.
   if (alarm.type === 'STALE') await caller.call({ method, request, kind: 'write', to: 'leader' }, options);
   else await caller.write(method, request, options);
 }

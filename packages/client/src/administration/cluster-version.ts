@@ -41,14 +41,14 @@ export type MemberVersion = {
   readonly isHolding: boolean;
 };
 
-/** The release of Quorate at an endpoint. Null for another server. */
+/** The release of Quorate at an endpoint. Null if the server is not Quorate, but etcd for example. */
 export async function readRelease(caller: Caller, to: Route, options: CallOptions): Promise<string | null> {
   const method = diagnosticsService.methods.release;
   try {
     return (await caller.call({ method, request: {}, kind: 'read', to }, options)).version;
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'unimplemented') throw error;
-    // Release 0.1.0 lacks the method too, but its error message differs from etcd's.
+    // Neither etcd nor Quorate 0.1.0 has this method. Only the error message tells the two apart.
     return error.message === `there is no method ${method.path}` ? '0.1.0' : null;
   }
 }

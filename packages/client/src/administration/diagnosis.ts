@@ -21,11 +21,15 @@ export type MemberDiagnosis = {
   readonly leaderPriority?: number;
   /** Absent if the member has no `--backup-url`. */
   readonly backup?: BackupDiagnosis;
-  /** The newest backup chain that the member sees. Empty if there is none, absent if unknown. */
+  /**
+   * The name of the newest chain (a snapshot and the changes after it) that the member sees in the continuous backup.
+   * Empty if there is none, absent if unknown.
+   */
   readonly backupChain?: string;
   /**
-   * The options that should be equal on all members. Compare `effect` between members, and pass `argument` to a new
-   * member. Either is empty where it does not apply. Absent for releases before 0.3.0.
+   * The options that should be equal on all members. `effect` is the text to compare between members: the option's
+   * value, or a description of the file that it names. It is empty for an option that is not compared. `argument` is
+   * the value to give to a new member, or empty if it needs none. Absent for releases before 0.3.0.
    */
   readonly settings?: readonly {
     readonly name: string;
@@ -44,8 +48,9 @@ export type MemberDiagnosis = {
     /** The puts and deletions since the compacted revision. */
     readonly changes: number;
     /**
-     * The retention rule: `periodic`, `revision` or `all` if one is configured. Otherwise `default`, or `unset` for an
-     * upgraded or restored store. For `default` and `unset`, the other fields describe the default retention.
+     * The rule for how much history is kept. If the operator has configured a rule, this is `periodic`, `revision` or
+     * `all`. Otherwise it is `default` if the default retention applies, or `unset` for an upgraded or restored store,
+     * to which it does not apply. In both of these cases, `retentionMs` and `count` describe the default retention.
      */
     readonly rule: string;
     readonly retentionMs: number;
@@ -57,8 +62,8 @@ export type MemberDiagnosis = {
 };
 
 /**
- * The continuous backup, as one member sees it. The member that writes the backup is up to date; other members check once
- * a minute.
+ * The continuous backup, as one member sees it. The leader writes the backup, so its report is current. The other
+ * members check the backup only once a minute.
  */
 export type BackupDiagnosis = {
   readonly url: string;

@@ -7,7 +7,10 @@ import { natural } from '../keys/read-options.ts';
 /** A checksum of a member's history. Quorate and etcd compute different numbers for the same history. */
 export type KvHash = {
   readonly hash: number;
-  /** Where the history begins. Two hashes can be compared only if this is equal. 0 if nothing was compacted. */
+  /**
+   * The revision at which the hashed history begins, or 0 if nothing was compacted. Two hashes can be compared only if
+   * they have the same `compactedRevision`.
+   */
   readonly compactedRevision: number;
   /** The current revision of the member, even if the hash is of an older one. */
   readonly revision: number;

@@ -46,7 +46,10 @@ export type Usage = {
   /** The sum of the rows beyond the limit, and their number. */
   readonly rest: UsageSum & { readonly rows: number };
   readonly total: UsageSum;
-  /** What else counts toward the quota. Only if the whole store was measured, by a member of 0.3.0 or later. */
+  /**
+   * The space that counts toward the quota besides keys and values. Present only if the whole store was measured, and
+   * the member runs release 0.3.0 or later.
+   */
   readonly store?: {
     readonly leases: number;
     /** An estimate. */
@@ -59,7 +62,7 @@ export type Usage = {
   };
   /** The window over which writes were counted: the last minute, or less after a restart or a compaction. */
   readonly windowMs: number;
-  /** The user may read only a part of the prefix, and only that part was measured. */
+  /** True if the user may read only some of the keys below the prefix. Only those keys were measured then. */
   readonly isPartial: boolean;
   /** The revision at which the measurement began. */
   readonly revision: number;

@@ -50,7 +50,10 @@ export class Caller implements MemberLister {
   readonly root: Caller;
   readonly scope: Scope;
   readonly watchStarts: WatchStarts;
-  /** The buffered puts. They are sent before any other write, which would otherwise overtake them. */
+  /**
+   * The puts that are buffered for the next batch. They are sent before any other write starts, so that the other write
+   * cannot overtake them.
+   */
   heldWrites: HeldWrites | null = null;
   readonly #full: FullDatabase;
   /** Lease renewals have their own slots. If they queued behind other calls, a busy process could lose its leases. */
@@ -101,7 +104,9 @@ export class Caller implements MemberLister {
     return this.call({ method, request, kind: 'read', to: 'leader' }, options);
   }
 
-  /** The read is linearizable, because a member that is cut off or removed has an old list. */
+  /**
+   * Lists the cluster's members with a linearizable read, because a member that is cut off or removed has an old list.
+   */
   async listMembers(): Promise<readonly Member[]> {
     return (await this.read(clusterService.methods.memberList, { linearizable: true }, {})).members;
   }
@@ -178,9 +183,11 @@ export class Caller implements MemberLister {
   }
 
   /**
-   * Acquires a slot, like `CallLimiter.acquire`. A write waits in this order: for earlier writes to its keys (so that a
-   * hot key does not take all slots), for a slot, until no new watch of its keys can miss it, and for room in the write
-   * window.
+   * Waits until a call may start, and acquires its concurrency slot. Returns null if there is no need to wait.
+   *
+   * A write, which has a `ticket`, waits for four things in turn. First for earlier writes to its keys, so that a hot
+   * key does not take all slots. Then for a slot. Then until no watch that this client has just opened can miss the
+   * write. Last for room in the `WriteWindow`, which limits the writes in flight during overload.
    */
   admit(ticket: WriteTicket | null, limit: TimeLimit, signal: AbortSignal | undefined): Promise<void> | null {
     if (ticket === null) return this.limiter.acquire(limit, signal);
@@ -196,7 +203,10 @@ export class Caller implements MemberLister {
     });
   }
 
-  /** A revocation deletes keys without naming them, so it waits until no new watch of any key can miss the deletions. */
+  /**
+   * Like `admit`, for the revocation of a lease. The request does not name the keys that it deletes. So it waits until
+   * none of the watches that this client has just opened, on whatever keys, can miss the deletions.
+   */
   #admitRevocation(call: PreparedCall): Promise<void> | null {
     const follow = (): Promise<void> | null =>
       this.watchStarts.before(null, call, call.signal)?.catch(this.#giveBackSlot) ?? null;

@@ -12,8 +12,9 @@ import type { EndedAttempt, Sender } from './sender.ts';
 import { publishRetry } from '../diagnostics/request-events.ts';
 
 /**
- * These calls first try without a login. etcd and earlier releases need a majority to log a user in, but even without a
- * majority they report their state to a client that has a certificate.
+ * The calls that report a member's state. They are first tried without a login, so that they work during an outage:
+ * etcd and earlier releases of Quorate need a majority to log a user in, but answer these calls without a majority if
+ * the client has a certificate.
  */
 const sameForAllUsers: ReadonlySet<string> = new Set([
   clusterService.methods.memberList.path,
@@ -59,7 +60,8 @@ export async function tryUntilDone<Response extends object>(
     const { error } = failure;
     if (error.outcome === 'unknown') call.uncertain = error;
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);
-    // A member that accepts only its own tokens but refuses logins is unusable. Another member may still work.
+    // If this member keeps rejecting the token and has also refused a login, the client cannot get a token that it
+    // accepts. Treat the member as unavailable, because another member may still work.
     const loginRefusal = logins > 1 && failure.advice === 'log-in' ? route.health.loginRefusal : null;
     if (failure.advice === 'log-in' && route !== refuser) {
       // Count only consecutive refusals by the same member: members with different clocks may each need their own login.
@@ -79,7 +81,8 @@ export async function tryUntilDone<Response extends object>(
       continue;
     }
     if (failure.advice !== 'give-up' && route.connection.condition?.().trouble?.hasStopped === true) {
-      // The attempt did no I/O. Yield briefly, or a program that retries in a tight loop would starve its own event loop.
+      // The member runs in this process and has stopped for good, so the attempt failed without any I/O. Wait briefly
+      // before throwing, or a program that retries in a tight loop would starve its own event loop.
       await pauses.wait(1, call.signal);
       throw call.uncertain ?? error;
     }

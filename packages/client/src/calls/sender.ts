@@ -104,7 +104,8 @@ export class Sender implements LegSender {
   }
 
   /**
-   * Resolves to a failure only if connecting times out. Other connection errors are reported when the connection is used.
+   * Connects to an endpoint. Resolves to a failure only if connecting times out, and otherwise to null. Other
+   * connection errors are reported later, when the connection is used.
    */
   async connect(route: Route, waitMs: number, signal: AbortSignal | undefined): Promise<CallFailure | null> {
     if ((await route.connection.connect(waitMs, signal)) !== 'gave-up') return null;
@@ -118,8 +119,8 @@ export class Sender implements LegSender {
 
   /**
    * Sends a request, and hedges it to other members if the first member is slow to answer. Never throws synchronously,
-   * because the call would leak its slot. Rejects only on an unexpected error in a connection, or if the request belongs
-   * to a timeline that the client has left.
+   * because the call would leak its slot. Rejects only on an unexpected error in a connection, or if the request
+   * commits a transaction whose reads were made before the cluster was restored.
    */
   send(request: Sendable, route: Route): Promise<Delivery> {
     this.#trail.note(request, route);
@@ -156,8 +157,9 @@ export class Sender implements LegSender {
   #ask(request: Sendable, route: Route): Promise<UnaryResult> {
     const nowMs = this.settings.clock.nowMs();
     this.discovery.refreshIfDue(nowMs);
-    // With a long queue of writes, give this attempt all the remaining time. Failing over after half of it would only add
-    // a duplicate to the log. The hedger still detects a hung member.
+    // An attempt normally gets only a share of the call's remaining time, so that it can fail over. Under heavy write
+    // load, give a write all of that time: it is probably just queued, and failing over would only add a duplicate to
+    // the log. The hedger still detects a hung member.
     const staysHere = this.window.isBusy && this.hedger !== null && request.kind !== 'read';
     return route.connection.unary(
       request.attempt(nowMs, staysHere ? 1 : this.endpoints.routes.length, this.order),
@@ -208,7 +210,8 @@ export class Sender implements LegSender {
   ): CallFailure {
     this.cluster.noteFailure(endpoint, failure);
     const known = { condition: connection.condition?.(), ...failure };
-    // The TLS settings have worked at this endpoint before, so it must be a load balancer with no member behind it.
+    // The TLS settings have worked at this endpoint before, so they are not the cause. The endpoint must be a load
+    // balancer with no member behind it.
     if (known.connectionCode === 'tls-mismatch' && health.hasWorked) known.connectionCode = 'unavailable';
     return judgeFailure(known, kind, endpoint.address, this.settings.responseMaxBytes, request);
   }

@@ -93,7 +93,8 @@ export async function* observeLeaders(
       ? readOwner()
       : caller.sender.pauses.throughOutages(readOwner, end));
     const target = owner === null ? { prefix } : owner.key;
-    // Open the watch before yielding to the consumer, so that the watch records which cluster the revision belongs to.
+    // Open the watch before yielding. A new watch assumes that its start revision belongs to the cluster that answered
+    // last, and the cluster might be restored while the consumer runs.
     const watch = client.watch(target, { startRevision: revision + 1, signal });
     try {
       if (owner !== null && (last === null || !isSameEntry(owner, last))) {
@@ -116,7 +117,10 @@ export async function* observeLeaders(
   }
 }
 
-/** Compares key and value too, because a restored cluster reuses revisions. */
+/**
+ * Whether two entries come from the same write. The revision alone does not show that, because a restored cluster
+ * reuses revisions.
+ */
 function isSameEntry(one: KeyValue, other: KeyValue): boolean {
   return (
     one.modRevision === other.modRevision &&

@@ -10,8 +10,8 @@ import { NameTaken, own, type Ownership, type QueueClient } from './ownership.ts
 export type TryLockOptions = Omit<HolderOptions, 'waitMs'> & CallOptions;
 
 /**
- * Resolves to null if another candidate is first in the queue. If several clients try a free lock at once, exactly one
- * gets it.
+ * Takes a lock without waiting for it. Resolves to null if another client holds the lock or is ahead in its queue. If
+ * several clients try a free lock at once, exactly one gets it.
  */
 export async function tryLock(
   client: QueueClient,

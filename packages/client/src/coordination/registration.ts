@@ -17,10 +17,11 @@ export type RegisterOptions = SupervisionOptions;
 type Placement = { readonly lease: Lease; readonly holder: bigint; readonly revision: number };
 
 /**
- * How many lost leases are remembered. A key with a forgotten lease is treated as another process's key until it expires.
+ * How many of its lost leases a registration remembers, in order to recognize a key that it wrote earlier. If the key
+ * is attached to a forgotten lease, the registration takes it for another process's key, and waits until it expires.
  */
 const lostLeasesMax = 8;
-/** How often a round tries to write the key before it pauses. */
+/** How many times in a row a registration tries to write its key. After that it reports a conflict and backs off. */
 const attemptsMax = 3;
 /**
  * The most registrations that share a key. This bounds a program that keeps registering the same value without ever
@@ -74,8 +75,9 @@ export class KeptRegistration implements Registration {
   /** Leases that are no longer renewed. After an outage, one of them may still exist in the cluster and hold the key. */
   #lostLeases: Lease[] = [];
   /**
-   * The generation of `ClusterGuard` in which this registration last had the key. After a restore, the key may belong to
-   * a dead process.
+   * `ClusterGuard.generation` when this registration last had the key, or null if it never had it. That number rises
+   * after a restore. The registration then takes the key over again, because the restored key may belong to a dead
+   * process.
    */
   #generation: number | null = null;
   /** The lease that holds the key: this registration's own, or that of a registration that shares the key. */
@@ -84,7 +86,10 @@ export class KeptRegistration implements Registration {
   #isReady = false;
   /** Whether `register` has resolved. A registration that was refused does not replace earlier ones. */
   #isAccepted = false;
-  /** Resolves when the first attempt has ended. Closing before that would make `register` reject. */
+  /**
+   * Resolves when the first attempt to write the key has ended. A later registration that replaces this one waits for
+   * that, because closing this one earlier would make its `register` call reject.
+   */
   readonly #attempted = Promise.withResolvers<void>();
   readonly #open: Map<string, KeptRegistration[]>;
   readonly #wholeKey: string;
@@ -158,7 +163,10 @@ export class KeptRegistration implements Registration {
     return asBuffer(other.#value).equals(this.#value);
   }
 
-  /** The earlier registrations with another value, and the oldest ones beyond `sharersMax`. */
+  /**
+   * The earlier registrations of this key that this one replaces: those with another value, and the oldest ones beyond
+   * `sharersMax`.
+   */
   get #outdated(): readonly KeptRegistration[] {
     return this.#earlier.filter(
       (earlier, index, all) => !this.#sharesWith(earlier) || all.length - index >= sharersMax,
@@ -224,10 +232,12 @@ export class KeptRegistration implements Registration {
     const { revision, items } = await this.#client.rangePage({ key }, { signal });
     const { lease: holder = 0n, modRevision = 0 } = items[0] ?? {};
     if (holder === lease.id || this.#isOfSuccessor(holder)) return { lease, holder, revision };
-    // Accept a sharing registration's write. If many with the same value start at once, only one can win each attempt.
+    // On a retry, do not write if another registration of this client has written the same value. If many such
+    // registrations start at once, only one can win each attempt, and the others would run out of attempts.
     if (isRetry && this.#sharedLease(holder)?.lost.aborted === false) return { lease, holder, revision };
     try {
-      // The condition keeps a request that arrives late from taking the key of a successor.
+      // If this request is delayed, the condition keeps it from overwriting the key after a later registration has
+      // taken it over.
       const written = await this.#client
         .transaction()
         .if(compare(key, 'modRevision', '=', modRevision))
@@ -282,8 +292,8 @@ export class KeptRegistration implements Registration {
 
   async #end(): Promise<void> {
     this.#ready.reject(this.#supervisor.signal.reason);
-    // Close the outdated registrations, so that an old value cannot come back. If an outage kept both this registration
-    // and an earlier one from becoming ready, the earlier one stays open.
+    // Close the earlier registrations that this one replaces, so that an old value cannot come back. There is one
+    // exception: an earlier registration stays open if an outage kept both it and this one from becoming ready.
     const replaced = this.#isAccepted
       ? this.#outdated.filter((earlier) => this.#isReady || earlier.#isReady)
       : [];
@@ -299,7 +309,10 @@ export class KeptRegistration implements Registration {
     }
   }
 
-  /** Moves the key from this lease to that of an open registration with the same value, so that the revocation leaves no gap. Never rejects. */
+  /**
+   * Attaches the key to the lease of another open registration with the same value (the heir), if there is one. The key
+   * then does not disappear when this registration revokes its own lease. Never rejects.
+   */
   async #handOver(): Promise<void> {
     const heir = this.#ofSameKey.findLast(
       (each) => this.#sharesWith(each) && !each.#supervisor.isOver && each.#lease?.lost.aborted === false,
@@ -313,8 +326,8 @@ export class KeptRegistration implements Registration {
     try {
       await move.commit();
     } catch (error) {
-      // A failed move is harmless: the heir rewrites the key once it is gone. The heir also reports the loss of its own
-      // lease.
+      // A failed move is harmless: the heir writes the key again once it is gone. Do not report `lease-not-found`: it
+      // concerns the heir's lease, and the heir reports that loss itself.
       const isHeirs = error instanceof QuorateError && error.code === 'lease-not-found';
       if (!isHeirs && !heir.#caller.isClosed) this.#supervisor.reportOwn(error);
     }

@@ -53,7 +53,10 @@ export type EndpointMessage = {
   readonly to: string;
 };
 
-/** The message of the channel `quorate:background`: work begins that may outlive the call that starts it. */
+/**
+ * The message of the channel `quorate:background`. It is published when the client starts background work, which may
+ * outlive the call that caused it.
+ */
 export type BackgroundMessage = {
   /** Such as `job`, `lease` or `connection`. */
   readonly name: string;

@@ -26,8 +26,9 @@ export interface LegSender {
 }
 
 /**
- * Behind a proxy, a copy on the same connection may reach another member. It may also reach the same member, so such
- * copies wait a second and are limited in number.
+ * Limits for hedging on the connection that the original request used. Behind a proxy, such a copy may reach another
+ * member, but it may also reach the same one. So it is sent only after a second, and only while the request has fewer
+ * than `sameRouteLegsMax` copies in flight, counting the original.
  */
 const sameRouteTicks = 1_000 / tickMs;
 const sameRouteLegsMax = 3;
@@ -110,7 +111,8 @@ export class Hedger {
       race.failedRoute = route;
       if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
       if (failure.advice === 'give-up') race.copiesLeft = 0;
-      // Allow this write another trial, because later writes are queued behind it. Only the budget limits these trials.
+      // The failed copy was the trial that tests the slow member (see the class comment). Allow this write another
+      // copy, because later writes are queued behind it. Only the hedging budget limits how often this repeats.
       else if (race.request.kind === 'session-write' && race.legs[0]?.route.health.trial === race)
         race.copiesLeft ||= 1;
       for (const { route: waiting } of race.legs) waiting.health.noteFailedCopy(race);
@@ -123,8 +125,8 @@ export class Hedger {
     if (start.hasSubscribers) traceEndpoint(race.request, route);
     race.resolve(new Delivery(route, token, result, hasOpenCopy));
     if (!isAnswer) return;
-    // Refund a copy that won on the same connection: a proxy without health checks keeps sending calls to a hung member,
-    // and those would drain the budget.
+    // If a copy beat an earlier one on the same connection, give its cost back to the hedging budget. A proxy without
+    // health checks keeps sending calls to a hung member, and hedging all of those would drain the budget.
     for (const other of race.legs)
       if (other.route === route && other.sentTick < sentTick) this.#limits.refund();
     for (const { overdueTick, route: beaten } of race.legs) {
@@ -172,14 +174,14 @@ export class Hedger {
     if (race.isOver || race.copiesLeft === 0 || race.legs.at(-1) !== leg) return false;
     const { state, trial } = route.health;
     if (state === 'overdue' && trial !== null && (trial !== race || !this.#mayShareRoute(leg))) return false;
-    // Do not try a write that waits for an earlier write. Its copy would be refused as out of order, which proves nothing
-    // and spends the budget that the earlier write needs.
+    // Do not use a write as the trial copy while it waits for an earlier write. The copy would be refused as out of
+    // order, which says nothing about the slow member, and spends the budget that the earlier write needs.
     if (state === 'overdue' && race.request.ticket?.blocker) return false;
     // While the token is being replaced, a copy would go without it, and a member could attribute the copy to another
     // user.
     if (!login.isReady && token !== login.token) return false;
-    // Hedge logins reluctantly: checking a password is expensive, and clients that start together have no latency samples
-    // yet.
+    // Hedge a login only with good evidence that it is stuck. Checking a password is expensive, and a new client has no
+    // latency samples yet, so many clients that start together would all send needless copies.
     const isLogin = race.request.path === authService.methods.authenticate.path;
     return (
       !isLogin ||
@@ -192,8 +194,9 @@ export class Hedger {
 
   #mayShareRoute({ race, route, sentTick }: Leg): boolean {
     if (route.connection.spreadsCalls !== true || this.#tick - sentTick < sameRouteTicks) return false;
-    // A write would use the same operation stream, and so reach the same member. Reads may be copied, because etcd has no
-    // such stream and gets them as separate calls.
+    // Do not copy a write that travels on the connection's shared stream: the copy would use the same stream, and so
+    // reach the same member. A read may still be copied, because the server may be etcd, which has no such stream and
+    // gets each read as a separate call.
     const isPinned = race.request.isOperation && race.request.kind !== 'read';
     return !isPinned && race.legs.length < sameRouteLegsMax;
   }
@@ -232,7 +235,8 @@ function decides({ error, advice }: CallFailure, { kind, path }: Sendable): bool
   // If a member does not support batched gets, end the race, so that the gets are retried as single calls.
   if (kind === 'read')
     return error.code !== 'unimplemented' || path === operationsService.methods.execute.path;
-  // `answer-lost` comes from a duplicate. The copy that was executed may still deliver the full answer.
+  // `answer-lost` means that this copy was a duplicate of a write whose answer was too large to keep. Wait for the copy
+  // that was executed, which may still deliver the full answer.
   if (error.code === 'answer-lost') return false;
   return error.outcome === 'none' && refusesAllAttempts.has(error.code);
 }

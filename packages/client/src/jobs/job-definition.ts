@@ -13,9 +13,9 @@ export type JobRules = {
    */
   readonly missed?: 'latest' | 'all';
   /**
-   * How long after a due time a process may still start to claim it, in milliseconds. After that, the due time is
-   * skipped. Allow a second or more, because timers are never exact. An outage during the claim delays the run further.
-   * Default: no limit.
+   * How late a run may start, in milliseconds after its due time. If no process has begun to claim the due time by
+   * then, it is skipped. Allow a second or more, because timers are never exact. A run can still start later than this
+   * if an outage delays a claim that has begun. Default: no limit.
    */
   readonly lateMaxMs?: number;
   /**
@@ -57,8 +57,8 @@ export function hasSameRules(one: JobDefinition, other: JobDefinition): boolean 
 }
 
 /**
- * The definition that replaces a stored one. Missed due times still count, unless the expression or time zone has
- * changed.
+ * Returns the definition to store in place of `stored`. If the expression and the time zone are unchanged, it keeps the
+ * old `since`, so that due times that were missed before the replacement still count.
  */
 export function replaceDefinition(stored: JobDefinition | null, next: JobDefinition): JobDefinition {
   const hasSameTimes = stored?.expression === next.expression && stored.timeZone === next.timeZone;

@@ -53,8 +53,9 @@ export function sharedLimit(
 }
 
 /**
- * Sends a write transaction fenced by `held`, and resolves to the answer of the unfenced transaction. It is a single
- * write in the client session and starts at once, so it keeps its position in the client's write order and is
+ * Sends the write transaction `plain` with `held` as an extra condition. Resolves to the answer that `plain` alone
+ * would have got, or rejects with `not-owner` if `held` is false. The check and the write are one request, which starts
+ * at once in the client session. So it keeps its position in the client's write order, and its retries are
  * deduplicated.
  */
 export async function sendIfHeld(

@@ -50,7 +50,8 @@ export class KeyValue {
 
   constructor(wire: WireKeyValue) {
     this.key = wire.key;
-    // An empty value is absent from the response, so use a shared empty Buffer.
+    // Protobuf omits an empty value, so the decoder gives no Buffer for it. Use a shared empty Buffer, so that every
+    // value is a Buffer.
     this.value = wire.value.length === 0 ? noValue : wire.value;
     this.createRevision = wire.createRevision;
     this.modRevision = wire.modRevision;

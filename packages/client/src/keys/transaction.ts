@@ -79,9 +79,9 @@ export class Transaction {
    * Runs the transaction. A read-only transaction is retried like any read. Any other is a write, and rejects with
    * `unknown-outcome` if no answer comes. Also rejects with `too-many-operations` and `duplicate-key`.
    *
-   * If the ownership behind `held` is lost, neither `then` nor `else` runs, and the call rejects with `not-owner`. When
-   * `held` is combined with conditions, the limits drop from 128 to 127. If the same `held` was also passed to `if`, it
-   * acts only as an ordinary condition.
+   * If the ownership behind `held` is lost, neither `then` nor `else` runs, and the call rejects with `not-owner`. A
+   * transaction with both `held` and conditions can have only 127 conditions, and 127 operations in each list. If the
+   * same `held` was also passed to `if`, it acts only as an ordinary condition: a lost ownership then runs `else`.
    */
   async commit(options: WriteOptions = {}): Promise<TransactionResult> {
     writeOptions.check('commit', options, arguments[1]);
@@ -95,7 +95,10 @@ export class Transaction {
   }
 }
 
-/** Sends a transaction. `held` fences a write through `sendIfHeld`, which ignores `readIn`, so do not pass both. */
+/**
+ * Sends a transaction. With `held`, it writes only while that lock or leadership is held. Do not pass `held` together
+ * with `call.readIn` (the guard against committing to a restored cluster), because `readIn` is then ignored.
+ */
 export function sendTransaction(
   caller: Caller,
   call: Pick<UnaryCall<TxnRequest, TxnResponse>, 'request' | 'kind' | 'readIn'>,
@@ -108,8 +111,9 @@ export function sendTransaction(
     : caller.call({ ...call, method: kvService.methods.txn, to: 'leader' }, options);
   return answered.then(toTransactionResult, (error: unknown) => {
     addRefusedKey(error, request);
-    // A server that does not know Quorate's own operations answers `key-not-found`. The only other cause is a put with
-    // `keepLease`.
+    // A server that does not know Quorate's own operations (increment, and put with a TTL) answers `key-not-found`.
+    // Report that as unsupported, unless the transaction has a put with `keepLease`, which is the only other cause of
+    // that error.
     if (has(request, isOwn) && !has(request, keepsLease)) rejectAsUnsupported(error);
     throw error;
   });
@@ -125,7 +129,7 @@ export async function holds(caller: Caller, comparison: Comparison, call: CallOp
 
 /** Checks `held` for a transaction that has written nothing. Rejects with `not-owner` if the ownership is lost. */
 export async function checkHeld(caller: Caller, held: Comparison, call: CallOptions): Promise<void> {
-  // The lock may be outside the namespace.
+  // Use the root caller, which adds no prefix, because the lock's key may be outside this namespace.
   if (!(await holds(caller.root, caller.pin(held), call))) throw notOwner('the transaction');
 }
 

@@ -22,7 +22,9 @@ export const loginsMax = 4;
 
 /** Keeps the token of the client's user. All calls share one login. */
 export class Login implements Credentials {
-  /** `ClusterGuard` sets `clusterId` and `historyId`. */
+  /**
+   * The cluster that requests are meant for: see `Credentials`. `ClusterGuard` sets both ids from the members' answers.
+   */
   clusterId = 0n;
   historyId: bigint | undefined = undefined;
   readonly #user: UserOptions | null;
@@ -126,7 +128,10 @@ export class Login implements Credentials {
   }
 }
 
-/** Checks at run time, because the types do not stop a program from passing an unset environment variable. */
+/**
+ * Checks that the user has a name and a password. The types do not ensure that, because a program may pass an unset
+ * environment variable.
+ */
 function check({ name, password }: { readonly name: unknown; readonly password: unknown }): void {
   if (typeof name !== 'string' || name === '') {
     throw new QuorateError('invalid-argument', 'user.name is missing');

@@ -30,8 +30,8 @@ export type TxRangeOptions = Pick<RangeOptions, 'limit' | 'keysOnly' | 'order' |
 export type RevisionCondition = { readonly key: Uint8Array; readonly revision: number };
 
 /**
- * One run of a transaction's function. Reads see a snapshot and the run's own writes. The attempt records its read set
- * and write set.
+ * One run of the callback that was passed to `transact` or `values.update`. Reads see a snapshot and the run's own
+ * writes. The attempt records its read set and write set.
  */
 export class Attempt {
   readonly snapshot: SnapshotReader;
@@ -51,7 +51,11 @@ export class Attempt {
     this.snapshot = snapshot;
   }
 
-  /** Runs the function. Resolves to null if the snapshot was lost, even if the function caught or replaced that error. */
+  /**
+   * Runs the transaction's callback. Resolves to null if a compaction or a restore made the snapshot unreadable during
+   * the run, so that the caller starts again. That holds even if the callback caught the read's error, or threw
+   * another.
+   */
   async run<Result>(
     work: (attempt: Attempt) => Result | Promise<Result>,
   ): Promise<{ readonly result: Result; readonly writes: readonly Write[] } | null> {
@@ -84,9 +88,9 @@ export class Attempt {
   }
 
   /**
-   * The `ifRevision` conditions that the commit must check. A revision that this attempt has read is left out, because
-   * the read set already checks it. The function may have taken the revision from that read, so a change is an ordinary
-   * conflict, and a retry resolves it.
+   * The `ifRevision` conditions that the commit must check separately. A condition is left out if this attempt has read
+   * the key at that same revision, because the commit checks all reads anyway. The callback may have copied the
+   * revision from that read, so a mismatch should count as an ordinary conflict, which a retry resolves.
    */
   revisionConditions(): readonly RevisionCondition[] {
     if (this.#revisions.size === 0) return [];
@@ -128,7 +132,8 @@ export class Attempt {
   /** Puts a value that is computed asynchronously, for example by a schema. */
   putLater(key: Uint8Array, value: () => Promise<Uint8Array>, options: Write['options']): Promise<void> {
     this.#checkRunning();
-    // Check the options at once, and take the value before the program can change its object.
+    // Build an operation only to check the options at once. Also call `value` now, before the program can change the
+    // object that it encodes.
     operation.put(key, '', options);
     const [given, bytes] = [{ ...options }, Promise.allSettled([value()])];
     return this.#writes.change(key, async (before) => {
@@ -233,7 +238,10 @@ function endedEarly(): QuorateError {
   });
 }
 
-/** A put that keeps the lease takes it from the transaction's earlier write, if there is one. */
+/**
+ * Builds the buffered write for a put. With `keepLease`, the put takes its lease or TTL from `before`, the
+ * transaction's earlier write to the key, if there is one.
+ */
 function toPut(
   key: Uint8Array,
   value: Uint8Array,

@@ -8,8 +8,9 @@ export interface Credentials {
   /** The cluster that the calls are for, or 0n for any. It is sent as the metadata `quorate-cluster`, in hexadecimal. */
   readonly clusterId?: bigint;
   /**
-   * The timeline of that cluster, or undefined for any. It is sent as the metadata `quorate-history`, in hexadecimal, and as `0`
-   * for any. Members tell their history id only in the answers to calls with that metadata.
+   * The history id that the calls are for, or undefined for any. A cluster gets a new history id with each bootstrap,
+   * restore or forced recovery. The id is sent in hexadecimal as the metadata `quorate-history`, where `0` means any.
+   * The metadata is sent even then, because a member reports its own history id only to calls that have it.
    */
   readonly historyId?: bigint | undefined;
 }
@@ -27,7 +28,8 @@ export type UnaryAttempt = {
   /** The id of a write in the client session, or null. */
   readonly session: SessionStamp | null;
   /**
-   * The operation type with which the request can share a message with other requests. Null if it needs a separate call.
+   * The request's type on the shared stream (`OperationStream`), where one message carries many requests. Null if the
+   * request cannot use that stream, and needs a separate call.
    */
   readonly operation: OperationMethod | null;
   /**
@@ -111,8 +113,8 @@ export interface Connection {
   /** True if the connection is open, as far as this process knows. */
   readonly isReady: boolean;
   /**
-   * Whether `unary` can send a PUT_MANY now. That needs the operation stream, because no unary call exists for it.
-   * Default false.
+   * Whether `unary` can send a batch of puts (PUT_MANY) now. A batch can travel only on the shared `OperationStream`,
+   * because the server has no separate gRPC method for it. Default false.
    */
   readonly takesPutMany?: boolean;
   /** Whether the client may open further connections to the endpoint, and close this one if it is useless. Default false. */

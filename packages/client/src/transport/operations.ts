@@ -6,8 +6,9 @@ import { askInOwnCall } from './own-operations.ts';
 import { noOptions } from '../options/option-names.ts';
 
 /**
- * Multiplexes a connection's requests over one stream. The member takes the user and the timeline from the metadata that
- * opened the stream, so a new stream is opened after a login or a change of timeline.
+ * Multiplexes a connection's requests over one stream. The auth token, the cluster id and the history id are sent only
+ * once, in the metadata that opens the stream. So a new stream is opened when one of them changes, as after a login or
+ * a restore.
  */
 export class Operations {
   static {
@@ -43,7 +44,8 @@ export class Operations {
   }
 
   /**
-   * Keeps oversized requests off the stream. The member would end the stream, which would fail all other requests on it.
+   * Whether a request may use the shared stream. An oversized request may not: the member would end the stream, which
+   * would fail all other requests on it.
    */
   #mayTravel({ operation, body }: OperationAttempt): boolean {
     if (isBatch(operation)) return true;

@@ -15,7 +15,10 @@ import { withAddress } from './socket-address.ts';
 import { isGiven } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 
-/** PEM text, its bytes, or the path of a file. As in Node.js, an array gives several, and a key in it may have a passphrase. */
+/**
+ * A certificate or a key: PEM text, the bytes of such text, or the path of a file. As in Node.js, several can be given
+ * as an array. In an array, an encrypted key can be given as `{ pem, passphrase }`.
+ */
 export type PemSource =
   | string
   | Uint8Array
@@ -121,7 +124,10 @@ export class TlsConnector {
   }
 }
 
-/** Throws `invalid-argument` for anything but a `PemSource`. The message leaves the value out, which may be a key. */
+/**
+ * Splits a source into its elements. Throws `invalid-argument` for anything but a `PemSource`. The error message omits
+ * the value, because the value may be a private key.
+ */
 function partsOf(option: string, source: PemSource): Part[] {
   const refusal = (got: string): QuorateError =>
     new QuorateError(
@@ -151,7 +157,10 @@ function readKey({ pem, passphrase }: Part): string | { pem: string; passphrase:
   return passphrase === undefined ? text : { pem: text, passphrase };
 }
 
-/** Parses each certificate, because OpenSSL stops at a damaged one without an error. */
+/**
+ * Reads the CA certificates, and parses each one to detect damage. OpenSSL would silently stop at a damaged
+ * certificate, and ignore the rest.
+ */
 function readCas({ pem: source }: Part): string {
   const title = 'the certificate of the authority';
   const { X509Certificate } = process.getBuiltinModule('node:crypto');

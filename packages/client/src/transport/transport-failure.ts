@@ -60,14 +60,14 @@ export function refusalOf({
 }
 
 /**
- * The start of a member's error message for a request that is meant for another cluster, or for another timeline of its
- * cluster.
+ * How a member's error message begins when it refuses a request that names another cluster id or another history id. A
+ * cluster gets a new history id with each bootstrap, restore or forced recovery.
  */
 export const otherCluster = 'quorate: the member belongs to cluster';
 
 /**
- * Whether a member refused a request because its timeline differs from the request's, or because it does not know its
- * timeline yet.
+ * Whether a member refused a request because of the cluster id or history id that the request names: the member's own
+ * ids differ, or it does not know its history id yet.
  */
 function isForTimeline(message: string): boolean {
   return message.startsWith(otherCluster) || message.startsWith('quorate: the member knows no history id');
@@ -90,8 +90,10 @@ export function wantsLogin(message: string): boolean {
 }
 
 /**
- * Whether a member ended a stream before reading any of its messages. A stream that the member has served ends as
- * `unavailable`.
+ * Whether a member refused a stream before reading any of its messages, so that no request on it was executed. That is
+ * so if the stream was for another cluster or history id, or if it was refused with a login or permission error. A
+ * login or permission error with the code `unavailable` does not count, because that is how a member ends a stream that
+ * it has already served.
  */
 export function isRefusedUnseen({ grpcCode, details }: TransportFailure): boolean {
   return grpcCode === grpcStatus.unavailable ? isForTimeline(details) : isForUser(details);

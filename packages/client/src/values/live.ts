@@ -30,8 +30,9 @@ export type LiveState<Current> = {
 /** What one round (iteration) of a loop over a live value or map receives. */
 export type LiveUpdate<Current> = LiveState<Current> & {
   /**
-   * The state as of this round. In a slow loop it is older than `live.current`, so it may list work that is already done.
-   * Loop over `live.latest()` to skip old states, and act only on the keys in `changed`.
+   * The state when this round's change happened. If the loop is slow, this is older than `live.current`, so a Map of
+   * tasks may still list tasks that are already done. To avoid that, loop over `live.latest()`, which skips old states,
+   * and act only on the keys in `changed`.
    */
   readonly current: Current;
   /**

@@ -48,7 +48,10 @@ export interface MirrorListener<Value> {
   ended(): void;
 }
 
-/** A quiet watch is asked for progress several times within `silenceMs`, because a request may be lost. */
+/**
+ * The number of checks within `silenceMs`. A watch without events is asked for a progress report at several of them,
+ * because a single request may be lost.
+ */
 const ticksPerSilence = 4;
 /** While somebody waits for a revision, the watch is asked for progress this often. */
 const progressIntervalMs = 50;
@@ -56,8 +59,8 @@ const progressIntervalMs = 50;
 const overheadBytes = 384;
 
 /**
- * Keeps a mirror in sync with a range: reads the range, watches it from that revision, and reads it again if the watch
- * fails.
+ * Keeps a `Mirror`, the local copy behind a live value or map, in sync with a range of keys. It reads the range,
+ * watches it from that revision, and reads it again if the watch fails.
  */
 export class PrefixMirror<Value> {
   readonly mirror = new Mirror<Value>();
@@ -175,7 +178,8 @@ export class PrefixMirror<Value> {
     const readPage = async (part: KeyRange, options: PageOptions): Promise<RangePage> =>
       this.#client.rangePage(part, options);
     const { revision, items, more } = await readPage(range, { limit: 1, ...this.#call });
-    // Open the watch now, so that it records which cluster the revision belongs to.
+    // Open the watch before reading further pages. A new watch assumes that its start revision belongs to the cluster
+    // that answered last, and the cluster might be restored meanwhile.
     const watch = this.#client.watch(range, { startRevision: revision + 1, signal: this.#call.signal });
     const news = new Map<string, KeyValue | null>(Array.from(this.#entries.keys(), (key) => [key, null]));
     for await (const entry of more ? readPages(readPage, range, { revision, ...this.#call }) : items) {
@@ -239,8 +243,9 @@ export class PrefixMirror<Value> {
   }
 
   /**
-   * Checks with a read that nothing has changed. A member sends no progress reports to a watch that starts after its
-   * latest revision.
+   * Reads the store's revision. If the mirror is still at that revision, the watch is quiet because nothing has
+   * changed, and not because of an outage. A progress request cannot always show this: a member sends no progress
+   * reports to a watch that starts after the member's latest revision.
    */
   async #compareRevision(timeoutMs: number): Promise<void> {
     const { key } = toWireRange(this.#source.range);
@@ -271,7 +276,9 @@ function closed(): QuorateError {
   return new QuorateError('client-closed', 'the live value or its client was closed');
 }
 
-/** Compares lease and value too, because a restored cluster reuses revisions. */
+/**
+ * Whether an entry is unchanged. The revision alone does not show that, because a restored cluster reuses revisions.
+ */
 function isSame(entry: KeyValue, known: KeyValue | undefined): boolean {
   return (
     entry.modRevision === known?.modRevision &&

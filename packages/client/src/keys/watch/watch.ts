@@ -24,7 +24,9 @@ export type WatchOptions = {
   readonly only?: 'puts' | 'deletions';
   /** Let the server report progress from time to time, as batches without events. Default false. */
   readonly progress?: boolean;
-  /** How long the watch may go without a member that serves it before it fails, in milliseconds. Default: no limit. */
+  /**
+   * The watch fails if no member serves it for this many milliseconds, for example during an outage. Default: no limit.
+   */
   readonly patienceMs?: number;
   /** Ends the watch with `cancelled` when aborted. */
   readonly signal?: AbortSignal | undefined;
@@ -33,22 +35,24 @@ export type WatchOptions = {
 /**
  * Delivers every change in a range of keys exactly once, in revision order.
  *
- * Iterate either over the watch, for single events, or over `batches()`, for all events of a revision together. The watch
- * starts when it is opened, and buffers events until the iteration begins. It sees every later write of its own client,
- * and after `ready` every later write of any client. It ends when you leave the loop, call `close`, or close the client.
+ * Iterate either over the watch, for single events, or over `batches()`, for all events of a revision together. The
+ * watch starts when it is opened, and buffers events until the iteration begins. It sees every later write of its own
+ * client, and after `ready` every later write of any client. It ends when you leave the loop, call `close`, or close
+ * the client.
  *
- * If the connection breaks, or the member fails or loses its leader, the watch resumes at another endpoint after the last
- * event. The watches of a client share a few streams. Backpressure is per watch: a watch pauses while 4 MiB of its events
- * are unread, so a slow consumer does not delay other watches.
+ * If the connection breaks, or the member fails or loses its leader, the watch resumes at another endpoint after the
+ * last event. The watches of a client share a few streams. Backpressure is per watch: a watch pauses while 4 MiB of its
+ * events are unread, so a slow consumer does not delay other watches.
  *
- * If the TLS settings prevent connecting to any member, the watch fails, unless a member has served it before.
+ * A watch that no member has served yet fails if the TLS settings work with none of the members.
  *
  * The watch fails with `compacted` if the next changes have been compacted. The error's `compactedRevision` is then the
- * oldest revision at which a new watch can start. A member that has not applied a compaction yet still delivers the older
- * changes. While it is connected, a watch on unchanged keys keeps up with the store's revision.
+ * oldest revision at which a new watch can start. A member that has not applied a compaction yet still delivers the
+ * older changes. A connected watch keeps up with the store's revision even if its keys do not change, so being idle
+ * does not make it fall behind a compaction.
  *
- * The watch fails with `cluster-restored` if the cluster id or history id has changed, or the revision has gone back. In
- * that case, read the keys again and start a new watch.
+ * The watch fails with `cluster-restored` if the cluster id or history id has changed, or the revision has gone back.
+ * In that case, read the keys again and start a new watch.
  */
 export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   static {
