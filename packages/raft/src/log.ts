@@ -170,8 +170,8 @@ export function truncateLog(log: Log, from: LogIndex): void {
 }
 
 /**
- * When the cache is larger than `maxBytes`, removes its oldest entries, at most up to `through`. It frees an eighth
- * more than necessary, so that it moves the remaining entries less often.
+ * When the cache is larger than `maxBytes`, removes its oldest entries, but none after the index `through`. It aims for
+ * seven eighths of `maxBytes`, so that the array of remaining entries is not shifted at every call.
  */
 export function evictFromCache(log: Log, through: LogIndex, maxBytes: number): void {
   if (log.cacheBytes <= maxBytes) {

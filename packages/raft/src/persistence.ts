@@ -7,9 +7,11 @@ import type { State } from './state.ts';
 import { finishOutput, type Step } from './step.ts';
 
 /**
- * Ends a step with one durable write of everything that changed and must survive a crash. Term, vote and entries must
- * be on disk before the member answers (Raft, figure 2: "updated on stable storage before responding"). The commit
- * index only shortens recovery, and is written along with them.
+ * Ends a step, and builds its output, with at most one write for everything that must survive a crash. Term, vote and
+ * entries must be on disk before the member answers (Raft, figure 2: "updated on stable storage before responding").
+ *
+ * The commit index only shortens recovery, so it is added to writes that are needed anyway. With `withCommitHint`, a
+ * new commit index gets a write of its own, without an fsync.
  */
 export function finishStep(step: Step, withCommitHint: boolean): Output {
   const { state, pending } = step;

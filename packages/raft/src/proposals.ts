@@ -30,8 +30,9 @@ export function handlePropose(step: Step, proposals: readonly Proposal[]): void 
  * Handles proposals that another member has forwarded. A member that does not lead refuses them instead of forwarding
  * them again, because the sender's view of the leader is out of date.
  *
- * Only the leader of the term in which the sender forwarded the commands may append them. So when the sender has applied
- * an entry of a later term, it knows that a command which is still missing never takes effect.
+ * A leader also refuses proposals that were forwarded in a term other than its own. So a command that was forwarded in
+ * term T can enter the log only as an entry of term T. The sender relies on this: once it has applied an entry of a
+ * later term without having seen its command, that command will never take effect, and is safe to propose again.
  */
 export function handleForwardedProposals(step: Step, message: ForwardedProposals): void {
   const { role, term } = step.state;
@@ -42,7 +43,10 @@ export function handleForwardedProposals(step: Step, message: ForwardedProposals
   }
 }
 
-/** A refusal of an earlier term is ignored, because the member may have proposed the command again since. */
+/**
+ * Handles the refusal of proposals that this member has forwarded. A refusal from an earlier term is ignored, because
+ * this member may have proposed the same commands again since.
+ */
 export function handleProposalsRefused(step: Step, message: ProposalsRefused): void {
   if (message.term !== step.state.term) {
     return;
@@ -68,7 +72,8 @@ function appendProposals(
   }
   const entries: Entry[] = [];
   let index = state.log.lastIndex;
-  // Also count entries that are not yet on the leader's own disk: they stay in memory even if they are committed.
+  // The limit bounds memory, so it also applies to the bytes that are not yet on the leader's own disk. Those entries
+  // stay in memory even if the followers have already committed them.
   const held = Math.max(leader.uncommittedBytes, state.persistence.pendingBytes);
   let bytes = held;
   for (const { data } of proposals) {

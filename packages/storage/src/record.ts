@@ -121,7 +121,7 @@ export function recordCrc(bytes: Uint8Array, at: number, length: number, salt: n
 
 /** Adds an intact record to the digest of the records of one write, which starts at 0. */
 export function addToDigest(digest: number, record: RecordView): number {
-  // The header contains the record's CRC, so it is enough for the digest.
+  // Hash only the header: it contains the record's CRC, which already covers the payload.
   return crc32(record.bytes.subarray(record.at, record.at + recordHeaderBytes), digest);
 }
 

@@ -73,7 +73,10 @@ export class OperationExecutor {
     return Promise.all(running);
   }
 
-  /** Starts a write, or returns null after deferring a read. Throws an ApiError if the operation is malformed. */
+  /**
+   * Starts a write, and returns the promise of its response. A read is only queued for `#readAll`, and the result is
+   * null. Throws an ApiError if the operation is malformed.
+   */
   #begin(operation: Operation): Promise<Uint8Array> | null {
     const { id, method, request: bytes } = operation;
     switch (method) {

@@ -3,7 +3,7 @@ import { toError } from '@quorate/protocol/internal/realms';
 import type { Reservation } from '../calls/reservation.ts';
 import { Wakeup } from '../calls/wakeup.ts';
 
-/** The most bytes of responses in a message. One response may be larger. */
+/** The most bytes of responses in one message to the client. A response that exceeds this limit is sent alone. */
 const messageMaxBytes = 1024 * 1024;
 /** Backpressure: while this many bytes of results wait for the client, no further reads or messages are executed. */
 const waitingMaxBytes = 4 * 1024 * 1024;
@@ -26,8 +26,8 @@ export class ResultQueue {
   }
 
   /**
-   * Queues a result. Returns false, and adds nothing, if memory is exhausted. A response as small as a failure is always
-   * accepted.
+   * Queues a result. Returns false, and adds nothing, if memory is exhausted. A result with a response of at most
+   * `overheadBytes` is accepted even then, so that a failure can always be reported.
    */
   add(result: OperationResult): boolean {
     if (this.#end !== null) return true;

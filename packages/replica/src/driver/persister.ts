@@ -12,7 +12,7 @@ export type PersisterEvents = {
   failed(error: unknown): void;
 };
 
-/** The writes of successive outputs, and the messages that depend on them. */
+/** One group commit: the disk writes of consecutive outputs of the core, and the messages to send once they are durable. */
 type Group = {
   readonly kind: 'group';
   readonly persists: Persist[];

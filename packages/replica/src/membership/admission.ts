@@ -7,11 +7,14 @@ export type Admission = {
   readonly name: string;
   readonly peerUrl: string;
   /**
-   * The member at this URL whose data is lost. Naming it by id keeps a delayed duplicate request from removing its
-   * successor.
+   * The id of the member at this URL whose data is lost, and which the new member replaces. Null if there is none. With
+   * only the URL to go by, a delayed duplicate of this request would remove the new member.
    */
   readonly replaces: MemberId | null;
-  /** False for the successor of a permanent learner. */
+  /**
+   * Whether the new member gets a vote once it has caught up. False if it replaces a learner that was not meant to
+   * vote.
+   */
   readonly becomesVoter: boolean;
 };
 

@@ -10,7 +10,8 @@ export function leaderFailure(error: PeerCallError): ReplicaError {
     case 'refused': {
       const { code, message } = error.refusal ?? { code: '', message: error.message };
       const known = replicaErrorCodes.find((candidate): candidate is ReplicaErrorCode => candidate === code);
-      // A leader that is stopping or overloaded has not begun the operation.
+      // A leader that is stopping has not begun the operation, so the caller may retry. The same is assumed if the
+      // refusal's code is not that of a ReplicaError.
       if (known === 'stopped' || known === undefined) {
         return new ReplicaError('not-leader', message);
       }

@@ -19,11 +19,11 @@ export function checkTransfer({ role, configuration }: RaftStatus, to: MemberId)
   }
 }
 
-/** The caller that waits for a leadership transfer (dissertation, section 3.10). */
+/** Tracks the pending request for a leadership transfer (dissertation, section 3.10), and settles its promise. */
 export class LeadershipTransfer {
   #running: Running | null = null;
 
-  /** Waits until `to` is the leader. An earlier transfer to another member fails. */
+  /** Resolves when `to` is the leader. If an earlier request is still pending, that request fails with `timed-out`. */
   begin(to: MemberId, call: Call): Promise<void> {
     this.#end(new ReplicaError('timed-out', 'another leadership transfer was requested'));
     const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -44,7 +44,7 @@ export class LeadershipTransfer {
     }
   }
 
-  /** Called when the core has abandoned the transfer to `to`, which may be an earlier one. */
+  /** Called when the core has abandoned a transfer to `to`. Ignored if the pending request is for a different member. */
   aborted(to: MemberId): void {
     if (this.#running?.to === to) {
       this.#end(new ReplicaError('timed-out', 'the member did not take over leadership in time'));

@@ -29,8 +29,9 @@ export class Leadership implements Feature {
   }
 
   /**
-   * Transfers leadership to a voter through the leader. Resolves when the leader knows that `to` leads. Rejects like
-   * `transferTo`, and with `no-leader` if none is known until the deadline.
+   * Asks the current leader, which may be this member, to transfer leadership to the voter `to`. Resolves when that
+   * leader knows that `to` leads. Rejects like `transferTo`, or with `no-leader` if no leader is known before the
+   * deadline.
    */
   async requestTransfer(to: MemberId, call: Call): Promise<void> {
     const { core, memberId, options } = this.#driver;
@@ -68,8 +69,8 @@ export class Leadership implements Feature {
   }
 
   /**
-   * Transfers leadership to the voter with the longest log. Does nothing if this member does not lead or there is no
-   * other voter. Rejects like `transferTo`.
+   * Transfers leadership to the voter with the longest log, among those that are active and replicating. Does nothing
+   * if this member does not lead, or if there is no such voter. Rejects like `transferTo`.
    */
   async handOver(call: Call): Promise<void> {
     const successor = this.#membership.successor();

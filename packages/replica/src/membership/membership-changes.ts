@@ -63,8 +63,9 @@ type Stage =
     };
 
 /**
- * `lagTicksMax` is the longest wait for the leaving members to learn that they have lost their votes. They then get
- * `drainTicks` to finish their requests.
+ * A voter that is being removed is first demoted to a learner. The leader then waits at most `lagTicksMax` ticks before
+ * it removes the member. Once the member has received its demotion, at most `drainTicks` of that wait remain, in which
+ * the member can finish its running requests.
  */
 const lagTicksMax = 10;
 const drainTicks = 2;
@@ -103,8 +104,10 @@ export class MembershipChanges {
 
   /**
    * Makes all of the changes, or none. Throws `change-running` if another request is running. After a rejection with
-   * `not-leader` the changes are in no log, and can be requested again. A retry of an abandoned removal continues it, and any
-   * other request ends it.
+   * `not-leader` the changes are in no log, and can be requested again.
+   *
+   * A removal may still be in progress after its caller has given up (see `#abandon`). A request that removes the same
+   * members takes that removal over. Any other request cancels it.
    */
   begin(changes: readonly MembershipChange[], call: Call): Promise<MembershipOutcome> {
     if (this.#running?.isAbandoned === false) {
@@ -117,7 +120,7 @@ export class MembershipChanges {
     const { deadlineMs, signal } = call;
     const stage = firstStage(changes, this.#running);
     this.#running = { changes, deadlineMs, signal, resolve, reject, stage, isAbandoned: false };
-    this.#rollCall = null; // Only answers that are given after the request count.
+    this.#rollCall = null; // Members must answer a new ping, sent after this request.
     return promise;
   }
 
@@ -126,7 +129,7 @@ export class MembershipChanges {
     return this.#running !== null || this.#promotionDue;
   }
 
-  /** Fails a change whose deadline has passed, and looks for learners to promote. */
+  /** Fails a change whose deadline has passed, and notes whether there are learners that wait for promotion. */
   tick(nowMs: MonotonicMs, configuration: Configuration): void {
     this.#tickedMs = nowMs;
     this.#promotionDue = configuration.addresses.some(({ becomesVoter }) => becomesVoter === true);
@@ -193,9 +196,9 @@ export class MembershipChanges {
   }
 
   /**
-   * Returns a view of the cluster in which a voter counts as active only if it has just answered a roll call. Null
-   * while the roll call is running. A plan that does not change the voters needs no roll call, because it cannot lose
-   * the quorum.
+   * Checks which voters are alive before a plan is proposed. Returns a view of the cluster in which a voter counts as
+   * active only if it has just answered a ping (`RollCall`), or null while answers are outstanding. If the plan does
+   * not change the voters, it cannot lose the quorum, and `recent` is returned without any ping.
    */
   #confirm(plan: ChangePlan, recent: MembershipView & ClusterView, driver: StepDriver): ClusterView | null {
     const { voters } = plan.configuration;
@@ -273,7 +276,10 @@ export class MembershipChanges {
     return events.find((event) => event.type === 'configuration-changed')?.index ?? null;
   }
 
-  /** Finds out whether the proposed entry, which index and term identify, was committed. */
+  /**
+   * Advances a proposed change. Rejects the request if its entry can no longer commit. Once the entry is committed and
+   * any joint phase is over, resolves the request, or starts to drain the voters that the entry has demoted.
+   */
   #conclude(
     running: Running,
     stage: Stage & { readonly kind: 'proposed' },
@@ -290,7 +296,8 @@ export class MembershipChanges {
     const [settled, ...unsettled] = view.configurations;
     if (settled !== undefined && unsettled.length === 0 && !isJoint(settled.configuration)) {
       if (leaving.length > 0) {
-        // The wait ends a tick before the deadline, so that a short request can still learn the outcome.
+        // End the draining a tick before the deadline, so that a request with a short timeout can still learn the
+        // outcome.
         const spareTicks = Math.floor((running.deadlineMs - this.#tickedMs) / this.#tickMs) - 1;
         running.stage = { kind: 'draining', index, leaving, ticksLeft: Math.min(lagTicksMax, spareTicks) };
         if (spareTicks <= 0) driver.wake();
@@ -349,7 +356,8 @@ function whyNotCommitted(
   if (found === term) {
     return null;
   }
-  // Another member may still have the entry and become the leader, until a later term commits one (Raft, figure 8).
+  // The entry is gone from this log, but another member may still have it, become the leader and commit it. That stays
+  // possible until an entry of a later term is committed (Raft, figure 8).
   if (status.commit < index && (termAt(status.commit) ?? term) <= term) {
     return null;
   }
@@ -375,8 +383,8 @@ function isDrained(stage: Stage & { readonly kind: 'draining' }, view: Membershi
 
 /** The error for a change without an answer: `code` if it certainly has no effect, or else `unknown-outcome`. */
 function lost(running: Running, code: 'timed-out' | 'stopped', message: string): ReplicaError {
-  // This includes a removal that has only demoted voters so far. This leader would complete it, but a new leader would
-  // restore the votes.
+  // The outcome is also unknown for a removal that has only demoted its voters so far. This leader would complete the
+  // removal, but a new leader would give them their votes back.
   return running.stage.kind === 'proposed' || running.stage.kind === 'draining'
     ? new ReplicaError('unknown-outcome', 'the change was proposed, but not seen to commit in time')
     : new ReplicaError(code, message);

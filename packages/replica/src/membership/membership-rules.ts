@@ -8,8 +8,9 @@ export type ClusterView = {
   /** The present configuration, which is committed and not joint. */
   readonly configuration: Configuration;
   /**
-   * Whether the leader has received a message from the member within an election timeout. Before a change is proposed,
-   * it must also have answered a `RollCall`. True for the leader itself.
+   * Whether the leader has received a message from the member within an election timeout. In the final check before a
+   * change of voters is proposed, the member must also have just answered a ping (`RollCall`). True for the leader
+   * itself.
    */
   readonly isActive: (id: MemberId) => boolean;
   /** Whether the member has ever run. */
@@ -57,12 +58,12 @@ export function planChange(changes: readonly MembershipChange[], view: ClusterVi
 }
 
 /**
- * Demotes the voters that will be removed to learners. They then still learn the outcome of their pending writes, but
- * accept no new ones. Null if the cluster would lose its quorum meanwhile.
+ * Plans the first step of a removal: demotes the `leaving` voters to learners. As learners they still learn the outcome
+ * of their pending writes, but accept no new ones. Returns null if the remaining voters would lack a running quorum.
  *
- * The rest of the removal exists only in this leader's memory. So the entry marks the demoted members as
- * `becomesVoter`: if this leader does not complete the removal, any leader promotes them again. A leader promotes
- * nobody while a change is running.
+ * The second step, the removal itself, exists only in this leader's memory. So the entry marks the demoted members as
+ * `becomesVoter`: if this leader does not complete the removal, any leader promotes them again. This leader does not
+ * promote them in between, because a leader promotes nobody while it runs a change.
  */
 export function planDemotion(leaving: readonly MemberId[], view: ClusterView): ChangePlan | null {
   const draft = new Draft(view.configuration);
@@ -129,7 +130,8 @@ function addMember(
       `a cluster has at most ${limits.votersMax} voters: remove one first, or add a learner`,
     );
   }
-  // A removal that was interrupted under 0.4.0 or earlier can have left more learners than the limit. Each may still be replaced.
+  // In release 0.4.0 and earlier, an interrupted removal could leave more learners than the limit allows. So accept as
+  // many learners as there were before this change. Otherwise none of them could be replaced.
   const before =
     configuration.learners.length - configuration.addresses.filter((one) => one.becomesVoter === true).length;
   if (!becomesVoter && draft.learners.size - waiting >= Math.max(limits.learnersMax, before)) {

@@ -36,8 +36,8 @@ import { removedError } from './removed-error.ts';
 const promotionLagMaxEntries = 1000;
 
 /**
- * This long after a peer first reports that this member was removed, unreachable peers stop counting toward the
- * majority that must confirm it.
+ * A member believes that it was removed only when a majority of its peers say so. Once this much time has passed since
+ * the first such report, unreachable peers are left out when that majority is computed.
  */
 const silenceMs = 5_000;
 
@@ -123,7 +123,8 @@ export class Membership implements Feature {
     // A joining member connects to its peers itself. If it was removed in the meantime, the leader never connects to
     // it, and it can learn of the removal only by asking.
     const peers = new Map(this.#isBehind ? this.#joinedPeers.map((peer) => [peer.id, peer]) : []);
-    // A new address is used when it is committed. Until then, a moving leader needs the responses at its old address.
+    // If a member's address differs between configurations, the committed address wins. A leader that changes its own
+    // address needs the responses at its old address until the change is committed.
     for (const { configuration } of core.configurations) {
       for (const { id, peerUrls } of configuration.addresses) {
         if (id !== memberId && !peers.has(id)) {
@@ -147,12 +148,17 @@ export class Membership implements Feature {
   }
 
   /**
-   * Called when this member is missing from a peer's committed configuration at the log index `asOf`.
+   * Called when the peer `by` reports that this member is missing from its committed configuration at the log index
+   * `asOf`.
    *
-   * A single peer may be wrong or an attacker, so this member stops only when a majority of its known peers report the
-   * removal. Peers that stay unreachable do not count, because they may be gone for good. If this member is not a voter
-   * in the newest configuration of its log, a majority of that configuration's voters is enough, because members that
-   * were removed together with it may not know of the removal.
+   * A single peer may be wrong or an attacker, so this member stops only when a majority of one of two groups reports
+   * the removal:
+   *
+   * - The other members in the last committed configuration.
+   * - The voters of the newest configuration in the log, if this member is not one of them. This group is needed
+   *   because members that were removed together with this one may not know of the removal.
+   *
+   * After `silenceMs`, unreachable peers are left out of both groups, because they may be gone for good.
    */
   turnedAway(by: MemberId, asOf: LogIndex): void {
     const nowMs = this.#driver.clock.monotonicMs();
@@ -170,8 +176,8 @@ export class Membership implements Feature {
   }
 
   /**
-   * Called when a peer knows that this member has run before with other data. It must not run without that data,
-   * because it has forgotten its votes and acknowledged entries.
+   * Stops this member. Called when a peer knows that this member's id has run before, with another data directory.
+   * Without that directory the member has forgotten its votes and the entries that it acknowledged, so it must not run.
    */
   knownBefore(): void {
     const id = formatMemberId(this.#driver.memberId);
@@ -184,8 +190,10 @@ export class Membership implements Feature {
   }
 
   /**
-   * Detects lost data from a heartbeat. If the leader counts on entries that a new data directory lacks, this member
-   * has run before, although it never published its start. It has then forgotten its votes as well, and must stop.
+   * Called with a message that failed validation, to detect lost data. A heartbeat's commit index never exceeds what
+   * this member has acknowledged. So if it is beyond the log of a new data directory, the member has run before with
+   * other data, even if the cluster never recorded that start. The member has then forgotten its votes as well, and
+   * must stop.
    */
   refused(message: Message): void {
     const { core, options } = this.#driver;
@@ -237,7 +245,10 @@ export class Membership implements Feature {
     if (reason !== null && !this.#driver.isStopped) this.#driver.fail(reason);
   }
 
-  /** Returns null if the change had no effect because another member may be the leader. */
+  /**
+   * Asks `leader` once to make the changes. Returns null if the attempt failed with `not-leader`: nothing has changed
+   * then, and the caller may retry.
+   */
   async #attempt(
     leader: MemberId,
     changes: readonly MembershipChange[],
@@ -258,7 +269,10 @@ export class Membership implements Feature {
     }
   }
 
-  /** Members of every release answer a ping, unless they are stopping. */
+  /**
+   * Whether the member answers a ping within an election timeout. Members of every release do, unless they are
+   * stopping.
+   */
   async #answersNow(id: MemberId): Promise<boolean> {
     const { clock, electionTimeoutMs, logger, stopping } = this.#driver;
     const call = { deadlineMs: clock.monotonicMs() + electionTimeoutMs, signal: stopping };
@@ -296,9 +310,10 @@ export class Membership implements Feature {
   }
 
   /**
-   * The log index of the first known configuration that has this member. Ids are never reused, so a later committed
-   * configuration without the member means that it was removed. The last configuration with the member would not work
-   * here: it may be uncommitted, at a higher index than the removal.
+   * The log index at which this member is known to have belonged to the cluster: that of the first configuration in the
+   * log that lists it, or `#joinedAt` if that is higher. Ids are never reused, so a committed configuration without the
+   * member after this index proves a removal. The *last* configuration that lists the member would not do: it may be an
+   * uncommitted entry with a higher index than the removal.
    */
   get #knownAt(): number {
     const { configurations } = this.#driver.core.state;
@@ -308,7 +323,7 @@ export class Membership implements Feature {
   readonly #namesSelf = ({ configuration }: LoggedConfiguration): boolean =>
     membersOf(configuration).includes(this.#driver.memberId);
 
-  /** Whether the log does not reach the configuration with which this member joined. */
+  /** Whether this member has not yet seen the commit of the configuration with which it joined the cluster. */
   get #isBehind(): boolean {
     return (this.#driver.core.committedConfiguration?.index ?? noIndex) < this.#joinedAt;
   }

@@ -12,7 +12,7 @@ import type { Peer } from '../../peers/peer-transport.ts';
 /** What a peer reports about its cluster. A peer without data reports the `clusterId` that it would bootstrap. */
 export type Description = {
   readonly clusterId: bigint;
-  /** The member that answers. It may be reached at another URL than that in its configuration. */
+  /** The id of the member that answers. The URL at which it was reached may differ from its URL in the configuration. */
   readonly memberId?: MemberId;
   /** The peer's last committed configuration, or null if it has none yet. */
   readonly committed: LoggedConfiguration | null;
@@ -32,15 +32,18 @@ export type Description = {
   readonly restoredRevisions?:
     | { readonly sourceRevision: number; readonly startRevision: number }
     | undefined;
-  /** Absent from earlier releases, and from a process without data. */
+  /**
+   * The peer's timeline: the bootstrap, restore or forced recovery from which its data descends. Absent if the peer
+   * runs an earlier release, or has no data.
+   */
   readonly history?: HistoryClaim | undefined;
   /** A hash of the token with which the cluster was bootstrapped, if this member knows it. */
   readonly tokenHash?: bigint | undefined;
 };
 
 /**
- * A peer that gave no description. With `rejectsCertificate`, a member runs at the URL, but the caller's certificate
- * matches no member of its cluster.
+ * A peer that did not describe its cluster. `rejectsCertificate` means that a member does run at the URL, but refused
+ * to answer, because this process's certificate matches no member of that cluster.
  */
 export type NoAnswer = {
   readonly url: string;

@@ -6,7 +6,7 @@ import type { BootstrapGuard } from './bootstrap-guard.ts';
 import type { BackupSource } from './own-backup.ts';
 import type { SearchFacts } from './start-facts.ts';
 
-/** A failed search is retried after this many rounds. */
+/** A failed search is retried after this many times `roundMs`, the pause between two rounds of asking the peers. */
 const retryRounds = 4;
 
 /** Searches the bucket and the folder for a backup in the background, until each has answered or the start ends. */
@@ -26,8 +26,9 @@ export class BackupSearches implements Disposable {
   }
 
   /**
-   * Starts the searches, and waits for them for at most one round. After that, the peers' answers are too stale to
-   * justify a bootstrap.
+   * Starts the searches, and waits for their results for at most `roundMs`. The searches then continue in the
+   * background. After a longer wait, the answers that the peers gave before this call would be too stale to justify a
+   * bootstrap.
    */
   async begin(guard: BootstrapGuard | undefined): Promise<void> {
     this.#searches = [];
@@ -38,7 +39,7 @@ export class BackupSearches implements Disposable {
     await sleep(this.#clock, this.#roundMs, answered.signal);
   }
 
-  /** Does not wait for the searches, because a folder may hang. */
+  /** Aborts the searches without waiting for them to end, because access to a folder may hang. */
   [Symbol.dispose](): void {
     this.#ended.abort();
   }

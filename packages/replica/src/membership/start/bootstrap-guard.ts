@@ -33,7 +33,7 @@ export type BootstrapGuardOptions = {
   readonly startsEmpty: boolean;
   /** The cluster id that is derived from a static `initial-cluster` that lists this member. Null without such a list. */
   readonly bootstrapId: bigint | null;
-  /** Asynchronous, because the initial members may have to be discovered by DNS. */
+  /** The ids of the initial members and of their cluster. Asynchronous, because the members may have to be found by DNS. */
   initialMembers(): Promise<BootstrapIds>;
   /** How the operator restores this backup for this member. */
   restoreStep(backup: OwnBackup): Promise<Wording>;
@@ -64,9 +64,9 @@ const compare =
   'Compare both sides first, with "quorate backup list" and "quorate status": if that backup is of another cluster with the same backup URL or folder, such as staging, nothing is lost here, and each needs its own';
 
 /**
- * Keeps a cluster from starting empty beside its own backup. A backup can be unreachable during the bootstrap, so an
- * initial member keeps searching while it runs. `decideLateBackup` decides what to do about a backup that is found
- * then.
+ * Keeps members that have lost their data from bootstrapping an empty cluster while a backup of that data exists. The
+ * backup can be unreachable during the bootstrap, so an initial member keeps searching while it runs.
+ * `decideLateBackup` decides what to do about a backup that is found only after the bootstrap.
  */
 export class BootstrapGuard {
   readonly options: BootstrapGuardOptions;
@@ -99,8 +99,9 @@ export class BootstrapGuard {
   }
 
   /**
-   * Records the searches that allowed the member to bootstrap. If there are none, other initial members made that
-   * decision, and they keep searching the bucket.
+   * Called when the member bootstraps. `passed` has the backup searches that found nothing or timed out. They are
+   * remembered for the background search, and each timeout is logged. If `passed` is empty, nothing is remembered:
+   * where there is a bucket to search, the initial members that decided to bootstrap keep searching it.
    */
   bootstraps(passed: readonly SearchFacts[]): void {
     for (const { source, failure, silentMs } of passed.filter(({ answer }) => answer === null)) {
@@ -112,8 +113,8 @@ export class BootstrapGuard {
   }
 
   /**
-   * Starts searching in the background until `stop`. Call it once the member is open. It waits only for the data
-   * directory.
+   * Starts searching for a backup in the background, until `stop`. Call it once the member is open. The promise waits
+   * only until the `BootstrapNote` in the data directory is read or updated, not for any search.
    */
   async watch(member: Member): Promise<void> {
     const { dataDir, clock, logger } = this.options;
@@ -138,7 +139,10 @@ export class BootstrapGuard {
     ];
   }
 
-  /** Does not wait for a search, because a folder may hang. A search that is aborted has no effect. */
+  /**
+   * Aborts a running search without waiting for it, because access to a folder may hang. An aborted search has no
+   * effect.
+   */
   stop(): void {
     this.#timer?.cancel();
     this.#stopped.abort();
@@ -147,10 +151,14 @@ export class BootstrapGuard {
   #newNote(passed: readonly SearchFacts[]): BootstrapNote {
     const bucket = passed.find(({ option }) => option === 'backup-url');
     return {
-      // A backup that was written after the searches began is not from a cluster that this one has replaced.
+      // Date the bootstrap back to when the searches began. A backup that was written after that time is not from a
+      // cluster that this one has replaced.
       bootstrappedMs: Math.floor(this.options.clock.wallMs() - (passed[0]?.elapsedMs ?? 0)),
       watchesBucket: bucket !== undefined,
-      // If some search did not pass, other members decided to bootstrap, and they may have had `start-empty`.
+      // A backup that is found later may raise the alarm only if both of these hold:
+      // - This member's own search of every source allowed the bootstrap. Otherwise other members made that decision,
+      //   and they may have been started with `start-empty`.
+      // - Some search could have missed a backup: it timed out, or it read a folder, which looks empty if not mounted.
       raisesAlarm:
         passed.length === this.#sources.length &&
         passed.some((each) => each.answer === null || isFolder(each)),
@@ -195,8 +203,9 @@ export class BootstrapGuard {
   }
 
   /**
-   * Records in the bucket which cluster the initial members now run. A wiped member can then find the backup, although
-   * its list and token yield another cluster id.
+   * If the running cluster's id differs from the id that `initial-cluster` and the token yield, as after a restore,
+   * writes a record to the bucket that links the two. A wiped member can compute only the id from its options, and
+   * follows the record to find the backup.
    */
   async #recordInitialMembers(member: Member): Promise<void> {
     const { bootstrapId, backup } = this.options;
@@ -246,7 +255,8 @@ export class BootstrapGuard {
       }
       const backup = earlier ?? latest;
       if (backup === null) continue;
-      // Only a cluster whose cluster version was raised before its first write has this mark.
+      // `hasDefaultRetention` is set only if the cluster version was raised before the first write. In such a cluster,
+      // every backup that contains writes carries the cluster's history id.
       const marksOwnBackups = member.store.times.hasDefaultRetention;
       const decision = decideLateBackup({
         note,
@@ -279,7 +289,10 @@ export class BootstrapGuard {
   }
 }
 
-/** All members and all backups share one report, so the operator decides once. */
+/**
+ * The id of the report that raises the alarm. It depends only on the history id, not on the member or on the backup
+ * that was found, so that the operator has to clear the alarm only once.
+ */
 function reportIdOf(historyId: bigint): string {
   return `empty start of history ${historyId.toString(16)}`;
 }

@@ -1,13 +1,16 @@
 import type { FileSystem } from '@quorate/storage';
 
-/** What an initial member must remember to recognize the backup of an earlier timeline. */
+/**
+ * What an initial member stores about its bootstrap. With it, the member can later recognize a backup of an earlier
+ * timeline: data that the same cluster had before it was bootstrapped again, empty.
+ */
 export type BootstrapNote = {
   readonly bootstrappedMs: number;
   /** Whether the member keeps searching the bucket, in addition to its `backup-dir`. */
   readonly watchesBucket: boolean;
   /**
-   * Whether finding such a backup can stop the cluster. False in a note that release 0.4.0 wrote, so that an upgrade
-   * stops no cluster.
+   * Whether finding a backup of an earlier timeline may raise the alarm that stops the cluster. False in a note that
+   * release 0.4.0 wrote, so that an upgrade stops no cluster.
    */
   readonly raisesAlarm: boolean;
   /**

@@ -19,7 +19,11 @@ export const bootstrapIndex = 1;
 /** A backup search that takes longer than this is logged as the reason for the wait. */
 const slowSearchMs = 3_000;
 
-/** The bootstrap rule of the state `auto`. `latestIndex` is the log index of the latest configuration that a peer has reported. */
+/**
+ * The bootstrap rule for `initial-cluster-state` `auto`: bootstrap only if every other initial member answers, and
+ * reports the same cluster id. `latestIndex` is the log index of the latest configuration that a peer has reported, or
+ * 0.
+ */
 export function bootstrapIfAllAgree(facts: StartFacts, latestIndex: number): StartDecision {
   const { ids, heardOf, asked } = facts;
   const keepWaiting = waitToBootstrap(facts);
@@ -34,14 +38,16 @@ export function bootstrapIfAllAgree(facts: StartFacts, latestIndex: number): Sta
     const states = peers.map(({ url, obstacle }) => obstacle ?? `${url} is ready`);
     return keepWaiting(advice`waiting for the initial members: ${joinAdvice(states, '; ')}`);
   }
-  // Prevent split brain: all initial members may be wiped, while a member that joined later still has the data.
+  // Prevent split brain: all initial members may be wiped, while a member that joined later still has the data. Such a
+  // member reveals itself by connecting with a newer configuration (`heardOf`) than any peer has reported.
   if (heardOf > Math.max(bootstrapIndex, latestIndex)) {
     return keepWaiting(
       'a running member greets this one and has later data than the initial members, so no second cluster is bootstrapped: start them with their data, or recover the cluster from that member',
     );
   }
   if (!hasBegun(facts, runningOf(asked))) return bootstrapUnlessBackedUp(facts, hasListened(facts));
-  // The members that already run the cluster have checked for its backup, so this member drops any refusal of its own.
+  // Peers already run the cluster, and checked for a backup before they began. So this member does not check, and
+  // cancels its countdown to refusing with `backup-exists` (`refusedInRound`).
   return hasListened(facts) ? bootstrap(facts) : wait(null, { refusedInRound: null });
 }
 
@@ -60,7 +66,8 @@ export function bootstrapUnlessBackedUp(facts: StartFacts, hasWaitedForPeers: bo
   // Do not advise a restore while an unreachable peer may have newer data than the backup.
   if (asked.some((each) => 'problem' in each))
     return waitToBootstrap(facts)('waiting for the other initial members, which may have data');
-  // Keep answering for a few rounds, so that the peers also see that all members are empty.
+  // A backup exists and all peers are empty, so the start will be refused. First keep answering the peers for a few
+  // rounds, so that they also see that all members are empty, and refuse too.
   if (others.length > 0) return waitToBootstrap(facts, { refusedInRound: refusedInRound ?? round })(null);
   return hasWaitedForPeers ? refuse('backup-exists', backup) : waitToBootstrap(facts)(null);
 }
@@ -79,16 +86,20 @@ export function hasBegun({ ids }: StartFacts, running: readonly Running[]): bool
   );
 }
 
-/** The reason to wait for a process that must not bootstrap, while no peer runs a cluster. */
+/** The message that explains the wait of a process which may only join, while none of its peers runs a cluster. */
 export function noClusterYet(facts: StartFacts): Wording {
   const states = answersOfOthers(facts).map((each) => whyInconclusive(each) ?? `${each.url} has no data`);
   return advice`waiting for a running cluster: ${joinAdvice(states, '; ')}`;
 }
 
 /**
- * Decides what to do about a backup of another timeline that is found after the bootstrap. It stops the cluster only if it would
- * have refused the start, and the start could not see it. A bucket's answer at the start is final, but a folder that is not mounted
- * looks empty. Any other backup may belong to a second cluster with the same backup URL, and only makes `doctor` fail.
+ * Decides what to do when a running cluster finds a backup that is not of its own timeline (the data since its
+ * bootstrap).
+ *
+ * The alarm stops the cluster. It is raised only if the backup would have prevented the bootstrap, and the search at
+ * that time could have missed it: the bucket had not answered, or the backup is in a folder, which looks empty while it
+ * is not mounted. Any other backup may belong to a second cluster with the same backup URL, and only makes `quorate
+ * doctor` fail.
  */
 export function decideLateBackup(facts: LateFacts): 'raise-alarm' | 'fail-doctor' {
   const { note, backup, marksOwnBackups, isWrittenBeforeBootstrap } = facts;
@@ -108,7 +119,7 @@ function waitForSearch(
   return wait(elapsedMs >= slowSearchMs ? reason : null);
 }
 
-/** Leaves out the members that this process knows only from a peer's configuration. */
+/** The answers of the peers that are listed or have connected, without those known only from a peer's configuration. */
 function answersOfOthers({ asked, others }: StartFacts): readonly Asked[] {
   return asked.filter(({ url }) => others.includes(url));
 }

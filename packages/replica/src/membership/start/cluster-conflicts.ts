@@ -9,15 +9,25 @@ import type { FormerOwner, StartDecision, StartFacts } from './start-facts.ts';
 
 type Evidence = {
   readonly running: readonly Running[];
-  /** The running peer that the others are compared with, and that messages name. */
+  /**
+   * The running peer that serves as the reference: the cluster ids of the other peers and of `formerOwner` must equal
+   * its cluster id. Error messages name its URL.
+   */
   readonly latest: Running;
-  /** The owner of the unusable data in this directory. Default: the directory is empty, or its owner is unknown. */
+  /**
+   * The identity of the member whose unusable data is in this process's data directory. Default: null, which means that
+   * the directory is empty, or that its identity file is damaged.
+   */
   readonly formerOwner?: FormerOwner | null;
 };
 
 /**
- * Keeps a process from joining the wrong cluster, or one side of a split brain. Null if the running peers, the token and any
- * unusable data all belong to one cluster and one timeline.
+ * Keeps a process from joining the wrong cluster, or one side of a split brain. Returns a decision to refuse or to
+ * wait, or null if there is no conflict: the running peers, the token and any unusable data all belong to one cluster
+ * and one timeline.
+ *
+ * A timeline is one incarnation of a cluster, from a bootstrap, restore or forced recovery on. Its id is the history
+ * id.
  */
 export function findConflict(
   { tokenHash }: StartFacts,
@@ -48,7 +58,11 @@ export function findConflict(
   return findOtherTimeline(running, formerOwner, wait);
 }
 
-/** Prevents data loss: joining quarantines or deletes unusable data, so the cluster must first show that it has the same timeline. */
+/**
+ * Returns a decision to refuse or to wait, unless the peers and any unusable data in this directory are of one
+ * timeline. This prevents data loss: joining quarantines or deletes the unusable data, which may be the last copy of
+ * its timeline.
+ */
 function findOtherTimeline(
   running: readonly Running[],
   formerOwner: FormerOwner | null,
@@ -63,7 +77,9 @@ function findOtherTimeline(
   if (formerOwner === null) return null;
   const { history: own, keptEntry, unpublished } = formerOwner;
   if (own === undefined) {
-    // Without a history id, only a new directory that has neither run nor been restored is known to hold nothing of value.
+    // The old data has no history id to compare. If the cluster has one, join only if the directory is known to hold
+    // nothing of value: its member has never announced its start to a cluster, and the directory was not restored from
+    // a backup.
     const isBlank = unpublished === true && !hasRestoredState(formerOwner);
     const named = claims.find(({ history }) => history.isCommitted);
     if (isBlank || named === undefined) return null;
@@ -86,7 +102,11 @@ function findOtherTimeline(
   );
 }
 
-/** Prevents data loss: a rolled-back disk is an old copy of one branch of its timeline, and may have writes that another branch lacks. */
+/**
+ * Returns a decision to refuse or to wait if the peers may lack the last committed entry of the unusable data. This
+ * prevents data loss. Members that run on old copies of their directories keep their history id, but write different
+ * entries, so the timeline forks into branches. The data here may hold writes that the peers' branch lacks.
+ */
 function findOtherBranch(
   claims: readonly { readonly url: string; readonly history: HistoryClaim }[],
   { index, termId }: NonNullable<StoredIdentity['keptEntry']>,

@@ -35,6 +35,14 @@ import type {
 // - With the state `existing`, it refuses to start with `already-started`. An operator must remove it and add it again.
 // - With the state `new`, it refuses in the same way, unless it is an initial member. An initial member starts under
 //   its old id, and stops when it connects to a peer that knows that it has run.
+//
+// If no peer answers, a wiped member cannot learn that it has run, and acts like a new member:
+//
+// - With a cluster secret or the state `auto`, it waits without a limit. Only if it knows of no other member at all can
+//   it bootstrap alone.
+// - With the state `existing`, it refuses to start with `cluster-unreachable` after `roundsMax` rounds.
+// - With the state `new`, it bootstraps after `gatherMs` with the id derived from `initial-cluster`, unless it finds a
+//   backup of its cluster. It stops later, when it connects to a peer that knows that this id has run.
 
 export const defaultStartLimits: StartLimits = {
   answerTimeoutMs: 2_000,
@@ -61,8 +69,9 @@ export function decideStart(facts: StartFacts): StartDecision {
 }
 
 /**
- * The `initial-cluster-state` that the rules follow. The option counts only for an empty member without a cluster secret, and `new`
- * turns into `existing` once a running cluster turns out to have added the member. Every other process detects the state.
+ * The `initial-cluster-state` that the rules follow. It is `auto` if the directory has data or the member has a cluster
+ * secret, whatever the option says. Otherwise it is the option's value, except that `new` becomes `existing` once the
+ * process has found a running cluster that it must join (`isAdded`).
  */
 export function effectiveState({
   directory,
@@ -74,7 +83,10 @@ export function effectiveState({
   return isAdded ? 'existing' : state;
 }
 
-/** The member has run as a cluster of one, and `initial-cluster` now lists peers. Those can join it only if they are all empty. */
+/**
+ * The member has run as a cluster of one, and `initial-cluster` now lists peers. The member starts only if all of those
+ * peers are empty, so that they can join its cluster.
+ */
 function decideAfterRunningAlone({ asked }: StartFacts): StartDecision {
   const peerWithData = asked.find((each) =>
     'problem' in each
@@ -98,7 +110,7 @@ function decideAfterRunningAlone({ asked }: StartFacts): StartDecision {
 function decideWithUnusableData(facts: StartFacts, formerOwner: FormerOwner | null): StartDecision {
   const { asked, others, peerUrl } = facts;
   if (isOwnUrlTaken(facts)) return wait(ownUrlIsTaken(peerUrl));
-  // Listen before giving up: a member that is not listed may still connect.
+  // No peer is known. Before refusing, give running members that are not in `initial-cluster` time to connect.
   if (others.length === 0)
     return hasListened(facts)
       ? refuse('unusable-data', 'no other member has a copy of the data')
@@ -109,7 +121,8 @@ function decideWithUnusableData(facts: StartFacts, formerOwner: FormerOwner | nu
   if (latest === undefined)
     return isCertificateRejected(asked) ? requestAdmission(facts, running, null) : wait(noClusterYet(facts));
 
-  // Joining quarantines or deletes the old data, which may be the last copy unless this cluster has the same timeline.
+  // Check that the peers have the same cluster and timeline as the old data. Joining quarantines or deletes that data,
+  // and if they do not, it may be the last copy.
   const conflict = findConflict(facts, { latest, running, formerOwner }, wait);
   if (conflict !== null) return conflict;
 
@@ -117,7 +130,8 @@ function decideWithUnusableData(facts: StartFacts, formerOwner: FormerOwner | nu
   if (restored?.obstacles.length === 0) return { kind: 'join', joined: restored.joined };
   if (restored !== null && !hasAnyMemberRun(running)) return wait(restoredClusterIsIncomplete(restored));
 
-  // Admission replaces the member at this URL. A former owner at another URL would stay a member, without its data.
+  // An admission request removes only the member at this process's peer URL. If the cluster lists the directory's
+  // former owner under another URL, that owner would stay a member although its data is gone. So wait for the operator.
   const own = findOwn(latest, peerUrl);
   const formerEntry = latest.committed.configuration.addresses.find(({ id }) => id === formerOwner?.memberId);
   if (formerEntry !== undefined && formerEntry.id !== own?.address.id) {
@@ -128,7 +142,8 @@ function decideWithUnusableData(facts: StartFacts, formerOwner: FormerOwner | nu
   }
   if (own === null) return requestAdmission(facts, running, null);
 
-  // Prevent amnesia: replace the former owner's id, and any other id that may have been used.
+  // Prevent amnesia: do not take over the id that the cluster lists at this URL (`own`) if it is the former owner's, or
+  // if any process may have run under it. Ask the cluster to replace that id with a new one.
   if (formerEntry !== undefined || mayHaveRun(own, running) || isAdmissionOfOtherProcess(own, facts))
     return requestAdmission(facts, running, own);
   return joinIfConfirmed(facts, { own, latest, running }, wait);
@@ -147,8 +162,9 @@ function decideNew(facts: StartFacts): StartDecision {
   const loading = asked.find(isLoadingRestore);
   if (loading !== undefined) return keepWaiting(`${loading.url} is loading a restored state`);
 
-  // An initial member that starts late takes its id. A wiped initial member gets here too. The peer handshake stops it
-  // later, when a peer reports that this id has run before (docs/decisions/0016).
+  // The peers already run the cluster that lists this initial member, so start under the id from `initial-cluster`.
+  // This is meant for a member that starts late, but a wiped initial member gets here too. The peer handshake stops a
+  // wiped member later, when a peer reports that its id has run before (docs/decisions/0016).
   const isOwnCluster = ({ clusterId, committed }: Running): boolean =>
     clusterId === ids.clusterId && committed.configuration.addresses.some(({ id }) => id === ids.memberId);
   if (hasBegun(facts, running.filter(isOwnCluster))) return bootstrap(facts);
@@ -172,7 +188,8 @@ function decideNew(facts: StartFacts): StartDecision {
     }
     const { committed, isIncomplete, clusterId, history } = each.description;
     if (committed !== null || !isIncomplete || clusterId === ids.clusterId) continue;
-    // A peer with a history claim has just joined, and will soon report its configuration.
+    // This peer has data of another cluster, but reports no configuration. If it reports a `history`, it has only just
+    // joined that cluster and will soon report the configuration, so wait.
     return history === undefined ? refuseSecondCluster(facts, each.url) : keepWaiting(stillReading(each.url));
   }
 
@@ -186,7 +203,8 @@ function decideNewBesideCluster(
   latest: Running,
   running: readonly Running[],
 ): StartDecision {
-  // Remember the cluster. Otherwise the process would bootstrap in a later round, if these peers became unreachable.
+  // Remember that a cluster exists (`isAdded`). Otherwise the process would bootstrap in a later round, if these peers
+  // became unreachable.
   const keepWaiting = waitToJoin(facts, { isAdded: true });
   const conflict = findConflict(facts, { latest, running }, keepWaiting);
   if (conflict !== null) return conflict;
@@ -244,14 +262,17 @@ function decideExisting(facts: StartFacts): StartDecision {
   return joinIfConfirmed(facts, { own, latest, running }, keepWaiting);
 }
 
-/** The directory is empty, and the process detects from its peers whether to bootstrap, to join or to replace its former self. */
+/**
+ * The directory is empty, and the state is `auto`. The peers' answers decide whether the process bootstraps, joins, or
+ * asks the cluster for a new id, which replaces any id that its URL had before.
+ */
 function decideAuto(facts: StartFacts): StartDecision {
   const { asked, ids, isListed, state, peerUrl } = facts;
   const keepWaiting = waitToBootstrap(facts);
   if (isOwnUrlTaken(facts)) return keepWaiting(ownUrlIsTaken(peerUrl));
 
-  // Only an initial member may bootstrap, so the list must have this member's name. A list from DNS may have it under
-  // another name.
+  // Only an initial member may bootstrap, so `initial-cluster` must contain this member's name (`isListed`). If a list
+  // from DNS has this member under a different name, the member can only join.
   const initialIds = isListed && state !== 'existing' ? ids : null;
   const running = runningOf(asked);
   const [latest] = running;
@@ -264,13 +285,14 @@ function decideAuto(facts: StartFacts): StartDecision {
 
   const restored = findRestoredIdentity(facts, running, initialIds);
   if (restored?.obstacles.length === 0) return { kind: 'join', joined: restored.joined };
-  // A restored cluster that already runs can admit this process under a new id instead.
+  // Some peers have not confirmed that the restored id is unused. Wait for them only if no member has run yet. A
+  // restored cluster that already runs can admit this process under a new id instead.
   if (restored !== null && !hasAnyMemberRun(running))
     return keepWaiting(restoredClusterIsIncomplete(restored));
 
   const own = findOwn(latest, peerUrl);
   if (own === null) return requestAdmission(facts, running, null);
-  // An initial member that starts late takes its id.
+  // An initial member that has never run, and starts after the others, uses the id derived from `initial-cluster`.
   const isInitialMember =
     own.address.id === initialIds?.memberId && latest.clusterId === initialIds.clusterId;
   if (isInitialMember && !isKnownToHaveRun(own, running))
@@ -300,14 +322,18 @@ function isKnownToHaveRun({ address }: OwnEntry, running: readonly Running[]): b
   return running.some(({ started }) => started.includes(address.id));
 }
 
-/** A voter may have voted, even if no peer has recorded its start. A member that was just added is always a learner. */
+/**
+ * Whether some process may have run under this id. Every voter counts, even if no peer has recorded its start, because
+ * it may have voted. That does not block new members, which are always added as learners.
+ */
 function mayHaveRun(own: OwnEntry, running: readonly Running[]): boolean {
   return own.isVoter || isKnownToHaveRun(own, running);
 }
 
 /**
- * Whether an earlier process may have used this id: the entry has a name, as every admission gives it, but this process
- * did not request it. The earlier process may have acknowledged entries before its start was recorded.
+ * Whether the id at this URL may have been admitted for an earlier process. Every admission request gives the member a
+ * name, so that is assumed if the member has a name, and its id is not the one that this process was granted
+ * (`admittedAs`). The earlier process may have acknowledged entries before the cluster recorded its start.
  */
 function isAdmissionOfOtherProcess({ address }: OwnEntry, { admittedAs }: StartFacts): boolean {
   return address.name !== '' && address.id !== admittedAs;
@@ -337,8 +363,8 @@ function isLoadingRestore(asked: Asked): boolean {
 }
 
 /**
- * Whether a peer has bootstrapped with another list or token, and still waits for this member's vote. It has committed nothing, so
- * it must not block the initial members that agree.
+ * Whether a peer has bootstrapped with another `initial-cluster` or token, and still waits for this member's vote. Such
+ * a peer has committed nothing, so it must not keep the correctly configured initial members from bootstrapping.
  */
 function isMisconfiguredInitialMember(peer: Running, peerUrl: string): boolean {
   return (

@@ -19,7 +19,8 @@ export type FalseStartFacts = Pick<StartSettings, 'state' | 'peerUrl'> & {
  * Deleting any other directory could lose data, so the answer is false in every doubtful case, as when no peer answers.
  */
 export function isFalseStart(facts: FalseStartFacts): boolean {
-  // A member that has published its start in the cluster has really run with this directory.
+  // A member clears `unpublished` once it has announced its start to the cluster. It has then really run with this
+  // directory, so the start was not a false one.
   if (facts.state !== 'existing' || facts.identity.unpublished !== true) return false;
   return facts.asked.some(
     (each) =>
@@ -28,8 +29,9 @@ export function isFalseStart(facts: FalseStartFacts): boolean {
 }
 
 /**
- * A crash can leave a member unpublished although it has acknowledged writes. So a directory that may hold data must belong
- * to the peer's cluster and timeline, which has all of those writes.
+ * Whether deleting the directory loses no data, judging by one peer's answer. A member may have acknowledged writes,
+ * and then crashed before it announced its start. So a directory that may hold data is deleted only if the peer has the
+ * same cluster id and timeline (history id): that cluster has all of those writes.
  */
 function losesNoData({ identity, isLogUnused }: FalseStartFacts, peer: Description): boolean {
   const mayHoldData = !isLogUnused || sourcesOf(identity) !== null;

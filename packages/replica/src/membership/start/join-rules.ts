@@ -7,7 +7,10 @@ import type { Ids, Joined, StartDecision, StartFacts } from './start-facts.ts';
 
 // When a process without usable data may take an id that a cluster's configuration has for its peer URL.
 
-/** Joins as the learner `own`, once a quorum confirms that it was added. The caller has checked that no peer knows it to have run. */
+/**
+ * Joins under the id of `own`, the learner that the cluster lists at this process's URL. Waits until a majority of the
+ * voters confirm that entry. The caller must have checked that no peer knows this id to have run.
+ */
 export function joinIfConfirmed(
   { name, peerUrl }: StartFacts,
   {
@@ -45,9 +48,13 @@ type RestoredIdentity = {
 };
 
 /**
- * An initial member of a restored cluster needs no restore of its own: it takes its id with an empty log, and fetches the state from
- * the leader. That is as safe as bootstrapping, if the caller waits for the same peers. Null if this process is no such member.
- * `initialIds` are the ids with which the process could bootstrap, if it may.
+ * Finds the id that a cluster restored from a backup has reserved for this process as an initial member. Returns null
+ * if there is none, or if it may have been used.
+ *
+ * Such a member needs no restore of its own: it starts under that id with an empty log, and fetches the state from the
+ * leader. That is as safe as bootstrapping, provided that the caller waits for the peers that a bootstrap would wait
+ * for (see `obstacles`). `initialIds` are the ids derived from `initial-cluster`, or null if the process may not
+ * bootstrap.
  */
 export function findRestoredIdentity(
   { name, peerUrl, asked }: StartFacts,
@@ -59,15 +66,19 @@ export function findRestoredIdentity(
   const own = findOwn(peer, peerUrl);
   if (own?.address.name !== name) return null;
 
-  // Prevent amnesia: every running peer must have the id as an initial member that has not run. A configuration that comes from a
-  // snapshot has the index of that snapshot, so a higher index need not mean a membership change.
+  // Prevent amnesia (running under an id whose votes and entries were lost): every running peer must list the id at
+  // this URL, and must not know it to have run. The id must also be an initial member's, and either side of the `||`
+  // shows that: it is the id derived from `initial-cluster`, or the peer still has the bootstrap configuration. The
+  // index test alone would be too strict, because a configuration that was loaded from a snapshot has the snapshot's
+  // index, even if the members never changed.
   const { id } = own.address;
   const isUnusedInitialMemberFor = (each: Running): boolean =>
     !each.started.includes(id) &&
     findOwn(each, peerUrl)?.address.id === id &&
     (id === initialIds?.memberId || each.committed.index === bootstrapIndex);
   if (!running.every(isUnusedInitialMemberFor)) return null;
-  // A leader of an earlier release, which reports no history, would send only its log. That lacks the restored state.
+  // A peer that reports no history runs an earlier release. As the leader it would send this member only its log, and
+  // the restored state is not in the log.
   if (running.some(({ history }) => history === undefined)) return null;
 
   const obstacles = asked.flatMap((each) => {

@@ -14,7 +14,7 @@ export type BackupQuery = {
    * history id.
    */
   readonly running?: { readonly bootstrappedMs: number; readonly historyId: bigint | undefined };
-  /** The search considers only backup objects that were written before this time. Default: all objects. */
+  /** The search considers only backup objects that were written before this wall-clock time. Default: `Infinity`. */
   readonly writtenBeforeMs?: number;
   readonly signal: AbortSignal;
   /** Called whenever the bucket or the folder has answered. */

@@ -33,7 +33,7 @@ export interface StartPeers {
 
 export type StartHost = {
   readonly peers: StartPeers;
-  /** Default: the member has no backups. */
+  /** Searches for a backup of the cluster before a bootstrap. If absent, there is no search. */
   readonly bootstrapGuard?: BootstrapGuard | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -147,7 +147,7 @@ async function requestAdmission(
 
 /** Returns a function that says why the start waits, without flooding the log. */
 function reporter({ clock, logger, onWaiting, signal }: StartHost): (reason: Wording) => void {
-  /** A set, because the reason can alternate from round to round as different members are asked. */
+  /** All reasons logged in this interval. Remembering only the last would not do: reasons can alternate between rounds. */
   const reported = new Set<string>();
   let sinceMs = clock.monotonicMs();
   return (reason) => {

@@ -27,8 +27,8 @@ import { emptyRevision, isOfInitialMembers, type OwnBackup, type BackupQuery } f
 type Source = { readonly bucket: Bucket; readonly sealer: Sealer };
 
 /**
- * The most segments to list, which is one request to S3. A chain may have twenty times as many after its newest
- * snapshot.
+ * The most segments that a search lists, so that the listing takes one request to S3. A backup chain (snapshots and the
+ * log segments that follow them) may have twenty times as many segments after its newest snapshot.
  */
 const segmentsMax = 1_000;
 /** How many clusters are examined concurrently. */
@@ -98,7 +98,10 @@ class BucketScan {
     return items;
   }
 
-  /** A revision that the newest chain with writes has reached, or `emptyRevision`. */
+  /**
+   * A lower bound for the latest revision in the cluster's newest backup chain that contains writes. `emptyRevision` if
+   * no chain does.
+   */
   async revisionOf(clusterId: bigint): Promise<number> {
     for (const chain of await this.#chainsOf(clusterId)) {
       const snapshot = await this.#newestSnapshot(chain);
@@ -107,7 +110,8 @@ class BucketScan {
       const segments = await this.list(prefix, parseObjectName, { after, max: segmentsMax });
       const { revision = emptyRevision } = this.#newestOf(segments) ?? snapshot ?? {};
       if (revision <= emptyRevision) continue;
-      // A running cluster records that a chain is its own before it uploads a write, which may have happened during this search.
+      // If the searching cluster is running, it may have uploaded these writes itself during this search. It marks a
+      // chain as its own before it uploads a write, so list the chains again: its own chain is then left out.
       const stillCounts =
         this.#search.running === undefined ||
         (await this.#chainsOf(clusterId)).some((each) => each.chain === chain.chain);

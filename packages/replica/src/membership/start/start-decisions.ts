@@ -7,7 +7,10 @@ import type { RefusalCode, SearchFacts, StartDecision, StartFacts, StartMemory }
 /** Decides to wait for a reason, or refuses the start if the limit of this kind of wait is reached. */
 export type Wait = (reason: Wording) => StartDecision;
 
-/** A member that has found its backup answers for this many more rounds, so that the other initial members get to refuse too. */
+/**
+ * Before a member refuses to start because a backup exists, it keeps answering its peers for this many rounds. The
+ * other initial members need those answers to reach the same refusal.
+ */
 const refusalRounds = 4;
 
 export function refuse(code: RefusalCode, reason: Wording): StartDecision {
@@ -20,8 +23,10 @@ export function wait(reason: Wording | null, remember: Partial<StartMemory> = {}
 }
 
 /**
- * The wait of a member that might bootstrap. It has no limit, unless all initial members were found empty beside their backup. The
- * member then refuses after `refusalRounds`, whatever it waits for: peers that have refused first would never answer again.
+ * Returns the wait function for a member that might bootstrap. Such a member waits without a limit, with one exception.
+ * Once it has seen that all initial members are empty although a backup exists (`refusedInRound`), it refuses to start
+ * `refusalRounds` later, whatever it is waiting for by then. Peers that refused earlier have stopped, and would never
+ * answer.
  */
 export function waitToBootstrap(
   facts: StartFacts,
@@ -63,7 +68,11 @@ export function backupRefusal(facts: StartFacts): Wording | null {
   return advice`this member has no data and would bootstrap an empty cluster, but ${describeBackup(backup)}. If the data is only missing, as on a volume that is not mounted, bring it back. If it is lost, restore one member and then start all as usual: ${backup.restoreStep}. To start empty on purpose, start the members once with ${flags({ 'start-empty': true })}`;
 }
 
-/** Whether the start still waits for a backup search. The timeout counts only silence and failures, not the time of the whole search. */
+/**
+ * Whether the start must still wait for this backup search. A search times out when its source has been silent, or has
+ * kept failing, for `backupTimeoutMs`. A slow search that keeps getting responses does not time out, and with
+ * `wait-for-backup` no search does.
+ */
 export function isPending(
   { answer, failure, silentMs }: SearchFacts,
   { waitsForBackup, limits }: StartFacts,

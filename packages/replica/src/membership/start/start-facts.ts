@@ -25,7 +25,10 @@ export type StartSettings = {
   readonly hasSecret: boolean;
   /** Whether the process can ask the cluster to add it, with a cluster secret or through the `admit` hook. */
   readonly canRequestAdmission: boolean;
-  /** The hash of `initial-cluster-token`. Default: no token was given, and the member joins a cluster with any token. */
+  /**
+   * The hash of `initial-cluster-token`. Undefined if no token was given: the member then joins a cluster with any
+   * token.
+   */
   readonly tokenHash?: bigint | undefined;
   readonly waitsForBackup: boolean;
   readonly directory:
@@ -47,8 +50,8 @@ export type StartLimits = {
    */
   readonly listenMs: number;
   /**
-   * With the state `new`, how long the member waits for unreachable initial members. One of them may have been
-   * restored.
+   * With the state `new`, how long the member waits for unreachable initial members before it bootstraps without them.
+   * One of them may have been restored from a backup, in which case this member must join it instead.
    */
   readonly gatherMs: number;
   /** With the state `existing`, the number of rounds after which the start times out. */
@@ -96,7 +99,10 @@ export type StartFacts = StartSettings &
     readonly searches: readonly SearchFacts[] | null;
     /** The number of this round, starting at 1. */
     readonly round: number;
-    /** The time from the start until this round began to ask the peers. `elapsedMs` is the time until now. */
+    /**
+     * The time from the start of `runStart` until this round began to ask the peers. `elapsedMs` counts from the same
+     * start until now.
+     */
     readonly listenedMs: number;
     readonly elapsedMs: number;
   };
@@ -105,8 +111,8 @@ export type StartFacts = StartSettings &
 export type LateFacts = {
   readonly note: BootstrapNote;
   /**
-   * Whether every backup of this cluster that contains writes carries its history id. Any other backup is then of
-   * another timeline.
+   * Whether the running cluster has put its history id on every backup of its own that contains writes. If so, a backup
+   * without that id is certainly of another timeline.
    */
   readonly marksOwnBackups: boolean;
   readonly backup: OwnBackup;

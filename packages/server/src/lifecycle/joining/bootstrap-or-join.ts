@@ -25,8 +25,9 @@ import { type SecretUse, showsSecret } from './shows-secret.ts';
 /** Hooks for a program whose member joins a cluster automatically. */
 export type JoiningHooks = {
   /**
-   * For a member without a cluster secret: removes the member `replaces`, if there is one, and adds a member at
-   * `peerUrl`. The hook is called again until the member can join. Default: such a member fails to start.
+   * Lets a member without a cluster secret get itself added. The hook must remove the member `replaces`, if that is not
+   * null, and add a member at `peerUrl`. It is called again until the member can join. Without the hook or a secret, a
+   * member that needs to be added fails to start.
    */
   readonly admit?: ((peerUrl: string, replaces: bigint | null) => Promise<void>) | undefined;
   /** Called with the reason whenever a member without usable data has to wait for its peers. */
@@ -55,7 +56,7 @@ export type BootstrapOrJoinOptions = JoiningHooks & {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal | undefined;
-  /** Default: the member has no backups. */
+  /** Searches for a backup of the cluster before a bootstrap. If absent, there is no search. */
   readonly bootstrapGuard?: BootstrapGuard | undefined;
   readonly limits?: Partial<StartLimits>;
 };

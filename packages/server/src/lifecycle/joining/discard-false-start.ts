@@ -21,7 +21,8 @@ const answerTimeoutMs = 2_000;
 export async function discardFalseStart(options: FalseStartOptions): Promise<void> {
   const { configuration, fileSystem, logger } = options;
   const { dataDir, initialCluster, initialClusterState: state, initialAdvertisePeerUrls } = configuration;
-  // `isFalseStart` repeats these checks. Here they keep a normal start from asking the peers and reading the log.
+  // `isFalseStart` checks the state and `unpublished` too. Checking them early spares a normal start from asking the
+  // peers and reading the log.
   if (state !== 'existing') return;
   const identity = await DataDirectory.identityOf(fileSystem, dataDir);
   if (identity?.unpublished !== true) return;

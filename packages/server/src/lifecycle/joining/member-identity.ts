@@ -23,6 +23,7 @@ export async function memberIdentity(
   }
   if (found.name !== name) return bootstrapped;
   if (found.joinedAt !== undefined || found.token === token) return found;
-  // Old directories do not have the token, but the member id depends on it.
+  // Earlier releases did not store the token in the directory. The member id is derived from the token, so an equal
+  // member id shows that the token is the same.
   return found.token === undefined && found.memberId === memberId ? found : bootstrapped;
 }

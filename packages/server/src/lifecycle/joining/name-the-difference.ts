@@ -3,8 +3,8 @@ import { DataDirectory, type FileSystem, StorageError } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 
 /**
- * Replaces the advice in the error of a data directory that belongs to another member: it names the option that differs.
- * Returns any other error unchanged.
+ * If `error` says that the data directory belongs to another member or cluster, returns a new error that names the
+ * option which has changed, and says how to fix that. Returns any other error unchanged.
  */
 export async function nameTheDifference(
   error: unknown,
@@ -21,7 +21,7 @@ export async function nameTheDifference(
       ? []
       : [advice`${flag('initial-cluster-token')} was ${found.token} and is now ${token}`]),
   ];
-  // Old directories do not have the token.
+  // Earlier releases did not store the token. If no difference is visible, name both options that may have changed.
   const difference =
     differences.length > 0
       ? joinAdvice(differences, ', ')

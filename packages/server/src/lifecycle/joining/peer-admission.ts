@@ -25,9 +25,9 @@ export async function requestAdmissionFromPeer(
 }
 
 /**
- * Admits a caller that has the cluster secret. The caller must answer a callback at the peer URL that it claims, so
- * that a copied configuration or a wrong address cannot remove a healthy member. `replica` is null while this member
- * starts.
+ * Adds a caller that has the cluster secret to the cluster. First it calls back the peer URL that the caller claims,
+ * and checks that the same process answers there. Otherwise a copied configuration or a wrong address could get a
+ * healthy member replaced. `replica` is null while this member starts.
  */
 export async function admitCaller(
   replica: Replica | null,

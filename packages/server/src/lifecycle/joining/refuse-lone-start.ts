@@ -15,13 +15,14 @@ type LoneStartOptions = Pick<
   BootstrapOrJoinOptions,
   'peerListener' | 'links' | 'clock' | 'logger' | 'signal' | 'onWaiting'
 > & {
-  /** The configuration with the members that DNS names. */
+  /** Returns the configuration with a complete `initialCluster`, which is looked up in DNS if discovery is configured. */
   readonly initialMembers: () => Promise<ServerConfiguration>;
   readonly configuration: ServerConfiguration;
   readonly fileSystem: FileSystem;
   /**
-   * An embedded member without a cluster secret is checked more strictly, because its program can correct the list. It
-   * is also refused if it is the last member of a larger cluster, or was recovered.
+   * Whether the member is embedded in a program. An embedded member without a cluster secret is checked more strictly,
+   * because its program can correct `initial-cluster`. Unlike other members, it is refused even if it is alone only
+   * because it was recovered, or because it is the last member of a larger cluster.
    */
   readonly isEmbedded?: boolean | undefined;
 };
@@ -73,8 +74,9 @@ async function warnOthers({ clusterId }: Identity, options: LoneStartOptions): P
 }
 
 /**
- * The member's address in its log, if the log has no other members and its previous list had none either. Otherwise
- * null.
+ * The member's address in its log if the member has run alone, or else null. It has run alone if its log has no other
+ * members, `initial-cluster` listed no others at its previous start, and it has neither joined a cluster nor been
+ * recovered. The stricter check of `isEmbedded` needs only the first of these conditions.
  */
 async function loneAddress(
   identity: Identity,
@@ -96,8 +98,8 @@ async function loneAddress(
   const isForced = isStrict && configuration.forceNewCluster && !isForceSpent(identity);
   if (own === undefined || (members.length > 1 && !isForced)) return null;
   if (isStrict || lastStart !== undefined) return own;
-  // Earlier releases did not record the list. But the cluster id is derived from the first list, so it shows whether
-  // that had only this member.
+  // Earlier releases did not record whether `initial-cluster` listed other members. But the cluster id is derived from
+  // the `initial-cluster` of the first start. So compute the id for a list with only this member, and compare.
   const initialMembers = [{ name, peerUrl: lists[0]?.[0]?.peerUrls[0] ?? '' }];
   const wasBootstrappedAlone =
     clusterIdentity(configuration.initialClusterToken, initialMembers).clusterId === clusterId;

@@ -3,15 +3,20 @@ import type { Logger } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
 import { writeMark } from '@quorate/storage/internal';
 
-// The cluster removes a member in the same step in which it admits the successor. If the process crashes right then, and the next
-// start can open the old data, that start learns only that the member was removed. This mark tells it that the member has asked
-// for the removal, and not an operator.
+// A marker file in the data directory, which records that the member has asked the cluster to replace it.
+//
+// The cluster removes the old member and adds its successor in one step. If the process crashes right then, and the
+// next start can open the old data, that start learns only that the member was removed. The file tells it that the
+// member asked for this removal itself, and so may rejoin. Without the file, the removal is taken for an operator's.
 
 function markPath(dataDir: string): string {
   return `${dataDir}/replacement-requested`;
 }
 
-/** Call it before the member asks the cluster. The mark is durable when the promise resolves. Rejects with a StorageError. */
+/**
+ * Writes the marker file. Call it before the member asks the cluster to replace it. The file is durable when the
+ * promise resolves. Rejects with a StorageError.
+ */
 export async function recordReplacementRequest(fileSystem: FileSystem, dataDir: string): Promise<void> {
   if (!hasRequestedReplacement(dataDir)) await writeMark(fileSystem, markPath(dataDir));
 }
@@ -20,7 +25,10 @@ export function hasRequestedReplacement(dataDir: string): boolean {
   return existsSync(markPath(dataDir));
 }
 
-/** Call it when the directory's owner is known to be a member, so that a later removal by an operator is final. */
+/**
+ * Deletes the marker file. Call it once the directory's owner is known to be a member of the cluster. If the file
+ * stayed, the member would rejoin after an operator has removed it.
+ */
 export function forgetReplacementRequest(dataDir: string, logger: Logger): void {
   if (!hasRequestedReplacement(dataDir)) return;
   const path = markPath(dataDir);

@@ -14,10 +14,12 @@ type Options = Omit<BootstrapOrJoinOptions, 'configuration'> & {
 };
 
 /**
- * Like `bootstrapOrJoin`, for a locked directory with an unfinished restore. The member may join a running cluster,
- * which has the data. Without `start-empty` it never bootstraps, and rejects with `backup-exists` instead, so a program
- * that restores its backup on that code retries the restore. The files of the restore are deleted only if the member
- * starts.
+ * Like `bootstrapOrJoin`, for a data directory in which a restore did not finish. The caller must have locked the
+ * directory.
+ *
+ * The member may join a running cluster, because that cluster has the data. It may bootstrap only with `start-empty`.
+ * Without that option it rejects with `backup-exists`, so that a program which reacts to this code by restoring its
+ * backup repeats the restore. The files of the unfinished restore are deleted only if the member starts.
  */
 export async function startAfterUnfinishedRestore(options: Options): Promise<Joined | null> {
   const { configuration, fileSystem, logger } = options;

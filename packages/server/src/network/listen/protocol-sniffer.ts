@@ -11,7 +11,7 @@ const prefaceStart = Buffer.from('PRI');
 /** Every TLS connection starts with a record of the type "handshake". */
 const tlsStart = Buffer.of(22);
 
-/** The timeout for receiving the rest of the prefix after its first byte, in milliseconds. */
+/** Once a client has sent its first byte, the bytes that identify its protocol must all arrive within this time. */
 const prefixTimeoutMs = 10_000;
 
 type Sniffing<Found> = {

@@ -54,7 +54,10 @@ export type TcpPeerTransportOptions = {
    * removal. Default: none.
    */
   readonly initialUrls?: readonly string[];
-  /** Answers a caller that holds the cluster secret and asks to become a member. Default: nobody is admitted. */
+  /**
+   * Answers a caller that holds the cluster secret and asks to become a member. If absent, all such callers are
+   * refused.
+   */
   readonly admit?: (application: Application) => Promise<Verdict>;
   /** What joining members are told about how the cluster was bootstrapped or restored. Default: nothing. */
   readonly beginning?: Pick<Description, 'restoredFrom' | 'restoredRevisions' | 'tokenHash'>;
@@ -66,8 +69,8 @@ export type PeerConnection = Traffic &
   Peer &
   Pick<PeerChannel, 'name' | 'isConnected' | 'roundTrips' | 'sendFailures'> & {
     /**
-     * Why there is no connection, or null. The structured advice for this text is attached to the object by
-     * `carryAdvice`.
+     * Why there is no connection, as plain text, or null. `carryAdvice` attaches the structured form of the same
+     * message to the `PeerConnection` object.
      */
     readonly problem: string | null;
   };
@@ -85,7 +88,7 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #inbound = new Map<MemberId, InboundConnection>();
   /** Connections without a valid Hello yet, the oldest first. */
   readonly #greeting = new Set<InboundConnection>();
-  /** Connections with a valid Hello whose identity is being confirmed, by the claimed member. */
+  /** Connections with a valid Hello whose caller is not verified yet, keyed by the member id that the caller claims. */
   readonly #unconfirmed = new Map<MemberId, Set<InboundConnection>>();
   /** The traffic of earlier connections from each peer. */
   readonly #pastInbound = new Map<MemberId, Traffic>();
@@ -299,9 +302,11 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Whether the caller is a known peer. An unknown caller with a newer configuration may have been added recently, and
-   * may even be the leader, from which this member would learn of the addition. To avoid that deadlock, this member asks
-   * its known peers for the latest configuration.
+   * Whether the caller is a known peer.
+   *
+   * An unknown caller with a newer configuration may have been added recently, and may even be the leader. This member
+   * would then be stuck: it refuses the leader until it learns of the addition, and only the leader would tell it. So
+   * for such a caller it also asks its known peers for the latest configuration, in the background.
    */
   #recognises({ id, asOf }: Caller): boolean {
     if (this.#channels.has(id as MemberId)) return true;
@@ -437,8 +442,8 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Reports that a peer's process has ended. The inbound and the outbound connection both close, but only the first is
-   * reported.
+   * Reports that a peer's process has ended. Both connections with that peer close then, inbound and outbound, but only
+   * the one that closes first causes a report.
    */
   #peerClosed(peer: MemberId): void {
     if (this.#running.delete(peer)) this.#options.events.closed(peer);
