@@ -31,8 +31,10 @@ export type Comparison = { readonly wire: WireCompare };
  * Values are compared as bytes, not as numbers, so `'9'` is greater than `'20'`. For a bound on a number, use `min` and `max` of
  * `operation.increment`, or pad the numbers with zeros to one length.
  *
- * For a key that does not exist, every property is 0, except the value: a comparison with the value is false, even
- * `!=`. A condition on a range is true if it is true for every existing key, and so for an empty range.
+ * - For a key that does not exist, every property except the value counts as 0. A comparison with the value is false,
+ *   even `!=`.
+ * - For a range with keys, the condition is true if it is true for each of these keys.
+ * - A range without keys is compared like a key that does not exist.
  */
 export function compare<Property extends CompareProperty>(
   key: Bytes | KeyRange,
@@ -57,7 +59,7 @@ export function compare<Property extends CompareProperty>(
 
 /** True if the key exists. */
 export function exists(key: Bytes): Comparison {
-  // Check leniently, because `Array.from(keys, exists)` also passes an index.
+  // Do not refuse a second argument, because `Array.from(keys, exists)` passes an index there.
   noOptions.checkLeniently('exists', arguments[1]);
   return compare(key, 'version', '>', 0);
 }

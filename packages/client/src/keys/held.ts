@@ -34,7 +34,7 @@ export const writeNames: NameList<WriteOptions> = { ...heldNames, ...callNames }
 /** The valid option names of a write that takes only the common options. */
 export const writeOptions = new OptionNames<WriteOptions>(writeNames);
 
-/** Like `toCallOptions`, for a write. */
+/** Keeps only `timeoutMs`, `signal` and `held`, for passing on to an inner write. */
 export function toWriteOptions({ timeoutMs, signal, held }: WriteOptions): WriteOptions {
   return { ...(timeoutMs === undefined ? {} : { timeoutMs }), signal, ...(held && { held }) };
 }
@@ -54,9 +54,10 @@ export function sharedLimit(
 
 /**
  * Sends the write transaction `plain` with `held` as an extra condition. Resolves to the answer that `plain` alone
- * would have got, or rejects with `not-owner` if `held` is false. The check and the write are one request, which starts
- * at once in the client session. So it keeps its position in the client's write order, and its retries are
- * deduplicated.
+ * would have got, or rejects with `not-owner` if the condition `held` is false.
+ *
+ * The check and the write are one request, and no `await` comes before `caller.write`. So the request is ordered among
+ * the client's other writes by the time of this call. The client session deduplicates its retries, as for any write.
  */
 export async function sendIfHeld(
   caller: Caller,
@@ -73,7 +74,8 @@ export async function sendIfHeld(
     failure: [],
   };
   const answer = await caller.write(kvService.methods.txn, request, options).catch((error: unknown) => {
-    // Correct the index: the server counts the inner transaction as an operation, but the program does not know about it.
+    // The server counts the inner transaction that wraps `plain` as operation 0. Subtract 1, so that the index refers
+    // to the operations of `plain`.
     if (isNested && error instanceof QuorateError && error.operationIndex)
       Object.assign(error, { operationIndex: error.operationIndex - 1 });
     throw error;

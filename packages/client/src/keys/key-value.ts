@@ -37,9 +37,11 @@ export class KeyValue {
    * long.
    */
   readonly key: Uint8Array;
-  /** Empty if the read had `keysOnly`. Shares memory like `key`. */
+  /**
+   * The value, or no bytes if the read had `keysOnly`. Like `key`, it is a view into the buffer of the whole response.
+   */
   readonly value: Uint8Array;
-  /** The revision that created the key, after its last deletion. */
+  /** The revision at which the key was created. If the key was deleted and put again, the latest creation counts. */
   readonly createRevision: number;
   /** The revision of the last change. */
   readonly modRevision: number;

@@ -76,12 +76,15 @@ export class Transaction {
   }
 
   /**
-   * Runs the transaction. A read-only transaction is retried like any read. Any other is a write, and rejects with
-   * `unknown-outcome` if no answer comes. Also rejects with `too-many-operations` and `duplicate-key`.
+   * Runs the transaction. A read-only transaction is retried like any read. A transaction that contains a write rejects
+   * with `unknown-outcome` if no answer comes. The call can also reject with `too-many-operations` or `duplicate-key`.
    *
-   * If the ownership behind `held` is lost, neither `then` nor `else` runs, and the call rejects with `not-owner`. A
-   * transaction with both `held` and conditions can have only 127 conditions, and 127 operations in each list. If the
-   * same `held` was also passed to `if`, it acts only as an ordinary condition: a lost ownership then runs `else`.
+   * With the option `held`:
+   *
+   * - If the lock or the leadership is lost, neither `then` nor `else` runs, and the call rejects with `not-owner`.
+   * - A transaction that also has conditions can have only 127 conditions, and 127 operations in each list.
+   * - If the same `held` was also passed to `if`, the option is ignored. A lost lock or leadership then runs `else`,
+   *   like any false condition.
    */
   async commit(options: WriteOptions = {}): Promise<TransactionResult> {
     writeOptions.check('commit', options, arguments[1]);
@@ -121,7 +124,8 @@ export function sendTransaction(
 
 /** Whether a comparison is true now. */
 export async function holds(caller: Caller, comparison: Comparison, call: CallOptions): Promise<boolean> {
-  // Include a read, or a member would answer from its local state, which may be stale.
+  // Include a read operation. A member would answer a transaction that has only comparisons from its local state, which
+  // may be stale.
   const read = operation.range(fromWireRange(comparison.wire), { countOnly: true });
   const { request } = toTxnRequest({ conditions: [comparison], success: [read] });
   return (await sendTransaction(caller, { request, kind: 'read' }, call)).succeeded;

@@ -23,9 +23,10 @@ export const loginsMax = 4;
 /** Keeps the token of the client's user. All calls share one login. */
 export class Login implements Credentials {
   /**
-   * The cluster that requests are meant for: see `Credentials`. `ClusterGuard` sets both ids from the members' answers.
+   * The id of the cluster that requests are meant for, or 0n for any. `ClusterGuard` sets it from the members' answers.
    */
   clusterId = 0n;
+  /** The history id that requests are meant for: see `Credentials.historyId`. `ClusterGuard` sets it too. */
   historyId: bigint | undefined = undefined;
   readonly #user: UserOptions | null;
   readonly #clock: Clock;
@@ -63,7 +64,7 @@ export class Login implements Credentials {
     return this.#stopAsking !== null;
   }
 
-  /** Logs in, or waits for the login that is under way. Resolves to the reason if that fails. */
+  /** Logs in, or waits for the login that is under way. Resolves to null on success, and to the error on failure. */
   renew(authenticate: Authenticate): Promise<QuorateError | null> {
     this.#running ??= this.#run(authenticate).finally(() => {
       this.#running = null;

@@ -26,7 +26,7 @@ import { entryOf, type Write, WriteSet } from './write-set.ts';
 /** The options of a range in a transaction. */
 export type TxRangeOptions = Pick<RangeOptions, 'limit' | 'keysOnly' | 'order' | 'pageSize'>;
 
-/** The `ifRevision` of a write. */
+/** The condition that a write's option `ifRevision` sets: `key` must have been last changed at `revision`. */
 export type RevisionCondition = { readonly key: Uint8Array; readonly revision: number };
 
 /**
@@ -53,8 +53,8 @@ export class Attempt {
 
   /**
    * Runs the transaction's callback. Resolves to null if a compaction or a restore made the snapshot unreadable during
-   * the run, so that the caller starts again. That holds even if the callback caught the read's error, or threw
-   * another.
+   * the run. The caller must then start a new attempt. The result is null even if the callback caught the error of the
+   * failed read, or threw a different error.
    */
   async run<Result>(
     work: (attempt: Attempt) => Result | Promise<Result>,
@@ -82,15 +82,20 @@ export class Attempt {
   /** Makes the whole commit depend on the `ifRevision` of a write to `key`. Call it before that write. */
   requireRevision(key: Uint8Array, options: RevisionOptions | null): void {
     const revision = requiredRevision(options);
-    // A key that this attempt has written reads back with revision 0, so `ifRevision: 0` is already satisfied.
+    // This attempt's own writes have no revision until the commit, so `tx.get` returns them with revision 0. For a key
+    // that the attempt has already written, `ifRevision: 0` matches that revision, and does not mean that the key must
+    // be missing. So add no condition.
     if (revision === undefined || (revision === 0 && this.#writes.get(key) !== undefined)) return;
     this.#revisions.set(`${revision} ${toKeyText(key)}`, { key, revision });
   }
 
   /**
-   * The `ifRevision` conditions that the commit must check separately. A condition is left out if this attempt has read
-   * the key at that same revision, because the commit checks all reads anyway. The callback may have copied the
-   * revision from that read, so a mismatch should count as an ordinary conflict, which a retry resolves.
+   * The `ifRevision` conditions that the commit must check in addition to the read set.
+   *
+   * A condition is left out if this attempt has read the key and found the required revision. The commit's check of
+   * that read covers the condition. If the key changes before the commit, the transaction then retries as after any
+   * conflict, instead of rejecting at once. A retry can succeed, because the callback may take its `ifRevision` from
+   * the read.
    */
   revisionConditions(): readonly RevisionCondition[] {
     if (this.#revisions.size === 0) return [];
@@ -132,8 +137,8 @@ export class Attempt {
   /** Puts a value that is computed asynchronously, for example by a schema. */
   putLater(key: Uint8Array, value: () => Promise<Uint8Array>, options: Write['options']): Promise<void> {
     this.#checkRunning();
-    // Build an operation only to check the options at once. Also call `value` now, before the program can change the
-    // object that it encodes.
+    // `operation.put` is called only so that invalid options throw here, and its result is dropped. `value` is called
+    // now too, because the program could later change the object that `value` encodes.
     operation.put(key, '', options);
     const [given, bytes] = [{ ...options }, Promise.allSettled([value()])];
     return this.#writes.change(key, async (before) => {
@@ -173,8 +178,8 @@ export class Attempt {
   }
 
   /**
-   * Merges stored entries with this attempt's writes. Only the part that the loop has reached counts as read, so a change
-   * beyond it is not a conflict.
+   * Merges stored entries with this attempt's writes. The read set gets only the part of the range that the program has
+   * iterated over. So another writer's change in the rest of the range is not a conflict.
    */
   async *#merge(
     whole: WireRange,

@@ -9,8 +9,10 @@ export interface Credentials {
   readonly clusterId?: bigint;
   /**
    * The history id that the calls are for, or undefined for any. A cluster gets a new history id with each bootstrap,
-   * restore or forced recovery. The id is sent in hexadecimal as the metadata `quorate-history`, where `0` means any.
-   * The metadata is sent even then, because a member reports its own history id only to calls that have it.
+   * restore or forced recovery.
+   *
+   * The id is sent in hexadecimal as the metadata `quorate-history`. Undefined is sent as `0` rather than omitted,
+   * because a member reports its own history id only to calls that carry this metadata.
    */
   readonly historyId?: bigint | undefined;
 }
@@ -33,8 +35,8 @@ export type UnaryAttempt = {
    */
   readonly operation: OperationMethod | null;
   /**
-   * Whether the request is meant for the member at this endpoint, whichever cluster that member belongs to. Default
-   * false.
+   * If true, the request carries no particular cluster id or history id. The member at this endpoint then answers
+   * whichever cluster it belongs to. Default false.
    */
   readonly isForAnyCluster?: boolean;
 };
@@ -73,7 +75,7 @@ export type MessageStream = {
   room?(): Promise<void> | null;
   /** Tells the server that no more messages follow. */
   end(): void;
-  /** While it is idle, the stream does not keep the process running. */
+  /** Marks the stream as idle or in use. An idle stream does not keep the process running. */
   setIdle(isIdle: boolean): void;
   /** Cancels the stream, and drops messages that were not read. */
   cancel(): void;
@@ -117,7 +119,10 @@ export interface Connection {
    * because the server has no separate gRPC method for it. Default false.
    */
   readonly takesPutMany?: boolean;
-  /** Whether the client may open further connections to the endpoint, and close this one if it is useless. Default false. */
+  /**
+   * Whether the client may replace this connection: open another connection to the same endpoint, and close this one.
+   * Default false.
+   */
   readonly isReplaceable?: boolean;
   /** Whether each call and stream may reach another member, as behind an HTTP/2 proxy. Default false. */
   readonly spreadsCalls?: boolean;

@@ -6,7 +6,10 @@ export type Endpoint = {
   readonly address: string;
   /** The host name or IP address, without brackets. `localhost` for a Unix socket. */
   readonly host: string;
-  /** The IP address to connect to, if `host` has several. Certificates are still checked against `host`. */
+  /**
+   * The IP address to connect to, if `host` resolves to several addresses. Certificates are still checked against
+   * `host`.
+   */
   readonly ip?: string;
   /** 0 for a Unix socket. */
   readonly port: number;

@@ -188,8 +188,8 @@ function read(title: string, source: Part['pem'], isSecret = false): readonly Pe
 }
 
 /**
- * The file path, or null if the source is PEM content. NUL characters are ignored, because a UTF-16 file that was read as
- * UTF-8 has them between its letters.
+ * The file path, or null if the source is PEM content. The search for the PEM header ignores NUL characters, because
+ * the text of a UTF-16 file that was read as UTF-8 has a NUL between its letters.
  */
 function pathOf(source: Part['pem']): string | null {
   return isBytes(source) || source.replaceAll('\0', '').includes('-----BEGIN ') ? null : source;

@@ -13,11 +13,16 @@ export type TransportFailure = {
   readonly isStated: boolean;
   /** The value of the server's trailer `quorate-outcome`, or null. */
   readonly statedOutcome: Outcome | null;
-  /** True if the server certainly did not process the request: it did not receive it, or says so. */
+  /**
+   * True if the server certainly did not process the request: either the request never reached the server, or the
+   * server reported that it did not process the request.
+   */
   readonly neverSent: boolean;
-  /** The operation of a transaction that the server has refused, if it says so. */
+  /**
+   * For a refused transaction: the index of the operation that caused the refusal. Absent if the server gave no index.
+   */
   readonly operationIndex?: number;
-  /** The code of the error, if there was no connection to send the request on. */
+  /** The error code that says why connecting failed. Present only if there was no connection to send the request on. */
   readonly connectionCode?: QuorateErrorCode;
 };
 
@@ -41,7 +46,7 @@ export function unsent({ reason, code }: ConnectionProblem): TransportFailure {
   return { ...failure, neverSent: true, connectionCode: code };
 }
 
-/** The failure of an operation, as a member has stated it. */
+/** Converts the failure that a member has reported for one request on the shared `OperationStream`. */
 export function refusalOf({
   code: grpcCode,
   message: details,
@@ -90,9 +95,13 @@ export function wantsLogin(message: string): boolean {
 }
 
 /**
- * Whether a member refused a stream before reading any of its messages, so that no request on it was executed. That is
- * so if the stream was for another cluster or history id, or if it was refused with a login or permission error. A
- * login or permission error with the code `unavailable` does not count, because that is how a member ends a stream that
+ * Whether a member refused a stream before reading any of its messages, so that no request on the stream was executed.
+ * True in two cases:
+ *
+ * - The gRPC code is `unavailable`, and the member has refused the stream's cluster id or history id.
+ * - The gRPC code is any other, and the message is a login or permission error.
+ *
+ * A login or permission error with the code `unavailable` does not count. A member uses that code to end a stream that
  * it has already served.
  */
 export function isRefusedUnseen({ grpcCode, details }: TransportFailure): boolean {

@@ -44,7 +44,8 @@ export type WatchOptions = {
  * last event. The watches of a client share a few streams. Backpressure is per watch: a watch pauses while 4 MiB of its
  * events are unread, so a slow consumer does not delay other watches.
  *
- * A watch that no member has served yet fails if the TLS settings work with none of the members.
+ * If the client's TLS settings work with none of the members, the watch fails instead of retrying. This applies only
+ * until a member has served the watch for the first time.
  *
  * The watch fails with `compacted` if the next changes have been compacted. The error's `compactedRevision` is then the
  * oldest revision at which a new watch can start. A member that has not applied a compaction yet still delivers the
@@ -66,8 +67,8 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   readonly #target: Bytes | KeyRange;
   readonly #pool: WatchSource;
   /**
-   * Each watch has its own linked signal, because a single signal with many listeners is slow and triggers a leak
-   * warning.
+   * A signal of this watch alone, which is aborted when `#signal` is. The watch listens here and not on `#signal`,
+   * because many watches may share `#signal`. Many listeners on one signal are slow and trigger a leak warning.
    */
   #link: LinkedSignal | null = null;
   #ready: Promise<void> | null = null;
@@ -145,8 +146,10 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   }
 
   /**
-   * Makes the iteration end normally, instead of throwing `client-closed`, when the client is closed. Has no effect if
-   * the client is already closed, so that a loop that keeps opening new watches still gets the error and ends.
+   * Makes the iteration end normally, instead of throwing `client-closed`, when the client is closed.
+   *
+   * Has no effect if the client is already closed. Otherwise a loop that opens a new watch whenever the previous watch
+   * ends would never get the error, and would run forever.
    */
   endWithClient(): this {
     this.#endsWithClient ||= !this.#caller.isClosed;
