@@ -14,7 +14,10 @@ const shortMaxBytes = 64;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Encodes a string. A Uint8Array is not copied: do not change it until the call has settled. */
+/**
+ * Encodes a string as UTF-8. Returns a Uint8Array without copying it, so do not change the array until the client call
+ * that uses it has settled.
+ */
 export function toBytes(value: Bytes): Uint8Array {
   if (typeof value === 'string') return encodeText(value);
   if (isBytes(value)) return value;
@@ -63,14 +66,17 @@ function toOffset(index: number, length: number): number {
   return whole < 0 ? Math.max(0, length + whole) : Math.min(whole, length);
 }
 
-/** A Buffer view of the same memory, so that `toString` gives text. Its `slice` copies if `bytes.slice` does. */
+/**
+ * Returns a Buffer over the same memory, so that `toString` gives text. A Buffer is returned unchanged. Any other
+ * Uint8Array becomes a `CopyingBuffer`, so that `slice` still copies.
+ */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes
     : (new CopyingBuffer(bytes.buffer, bytes.byteOffset, bytes.length) as Buffer);
 }
 
-/** A copy that does not keep the original buffer in memory. Its `slice` copies too. */
+/** Copies the bytes into a `CopyingBuffer`. The copy does not keep the original buffer in memory. */
 export function copyOf(bytes: Uint8Array): Buffer<ArrayBuffer> {
   return asBuffer(new Uint8Array(bytes)) as Buffer<ArrayBuffer>;
 }

@@ -74,8 +74,8 @@ export class OperationExecutor {
   }
 
   /**
-   * Starts a write, and returns the promise of its response. A read is only queued for `#readAll`, and the result is
-   * null. Throws an ApiError if the operation is malformed.
+   * For a write, starts the write and returns the promise of its response. For a read, queues the read for `#readAll`
+   * and returns null. Throws an ApiError if the operation is malformed.
    */
   #begin(operation: Operation): Promise<Uint8Array> | null {
     const { id, method, request: bytes } = operation;
@@ -136,7 +136,10 @@ export class OperationExecutor {
     }
   }
 
-  /** Creates the context of an operation. Throws `invalid-argument` if the write has an invalid sequence number. */
+  /**
+   * Creates the call context of an operation. `write` is null for reads and for PUT_MANY. Throws `invalid-argument` if
+   * `write` has an invalid sequence number.
+   */
   #context(write: Operation | null): CallContext {
     const context = this.#stream.operation(this.#message.timeoutMs || null, this.#startedMs);
     context.batch = this.#shared;

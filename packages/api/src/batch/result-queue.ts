@@ -7,12 +7,15 @@ import { Wakeup } from '../calls/wakeup.ts';
 const messageMaxBytes = 1024 * 1024;
 /** Backpressure: while this many bytes of results wait for the client, no further reads or messages are executed. */
 const waitingMaxBytes = 4 * 1024 * 1024;
-/** Memory is reserved in multiples of this size, rounded down, so that a few small results need no reservation. */
+/**
+ * The queue's size is rounded down to a multiple of this number before memory is reserved for it. So a few small
+ * results need no reservation.
+ */
 const stepBytes = 64 * 1024;
 /** The memory overhead of a result, in addition to its response. */
 const overheadBytes = 128;
 
-/** Results that were not sent yet. */
+/** The results of a stream's operations that have not been sent to the client yet. */
 export class ResultQueue {
   readonly #results: OperationResult[] = [];
   readonly #reservation: Reservation;
@@ -43,7 +46,7 @@ export class ResultQueue {
     return this.#bytes < waitingMaxBytes;
   }
 
-  /** Resolves when there is room for the result of another read. */
+  /** Resolves when fewer than `waitingMaxBytes` bytes of results are queued. */
   async room(): Promise<void> {
     while (!this.hasRoom) {
       await new Promise<void>((resolve) => {

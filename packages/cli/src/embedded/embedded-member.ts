@@ -6,8 +6,8 @@ import type { QuorateClient } from '@quorate/client';
  */
 export type EmbeddedMember = AsyncDisposable & {
   /**
-   * A client that reaches the cluster through this member, without a port. It is closed with the member. If a call fails
-   * because the member has stopped or cannot reach its peers, the error says so.
+   * A client that reaches the cluster through this member, without opening a network port. Closing the member closes
+   * the client. If a call fails because the member has stopped or cannot reach its peers, the error names that cause.
    */
   readonly client: QuorateClient;
   /**
@@ -16,8 +16,8 @@ export type EmbeddedMember = AsyncDisposable & {
    */
   readonly clientUrls: readonly string[];
   /**
-   * Whether this member is the Raft leader, as far as it knows. With `shared`, all processes share one member and see
-   * the same value, so it cannot single out a process. Use `client.lead` for that.
+   * Whether this member is the Raft leader, as far as it knows. With `shared`, `isLeader` has the same value in all
+   * processes, because they share one member. To choose one process for a task, use `client.lead`.
    */
   readonly isLeader: boolean;
   /**

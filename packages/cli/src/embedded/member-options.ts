@@ -31,20 +31,23 @@ export type OpenMemberOptions = {
    */
   readonly members?: Readonly<Record<string, string>>;
   /**
-   * The path or the content of the file from `quorate secret create`. The members then use mutual TLS, and join and
-   * rejoin the cluster automatically. `name` defaults to this host's entry in `members`. If you give a path, rotating the
-   * secret needs no restart.
+   * The path or the content of the file from `quorate secret create`. With a secret, the members use mutual TLS, and
+   * join and rejoin the cluster automatically. The option `name` then defaults to this host's entry in `members`. If
+   * you give a path, rotating the secret needs no restart.
    */
   readonly clusterSecret?: string | Uint8Array;
-  /** True if this member was added to a running cluster by `client.addMember`. Harmless at later starts. Default false. */
+  /**
+   * Set this to true if the member was added to a running cluster by `client.addMember`. The option may stay set after
+   * the member has joined. Default false.
+   */
   readonly joins?: boolean;
   /** The URLs at which other clients can connect, such as `http://127.0.0.1:2379`. Default: none. */
   readonly listenClientUrls?: readonly string[];
-  /** Default `sqlite`. `lmdb` needs the package lmdb. */
+  /** The storage engine. Default `sqlite`. `lmdb` needs the package lmdb. */
   readonly engine?: 'sqlite' | 'lmdb' | 'memory' | 'segments';
   /**
-   * With `nilext`, `client.set` and `client.remove` can take one round trip, if every voter has `listenClientUrls`. Default
-   * `pipelined`.
+   * The replication mode. With `nilext`, `client.set` and `client.remove` can complete in one round trip, provided that
+   * every voter has `listenClientUrls`. Default `pipelined`.
    */
   readonly replication?: 'pipelined' | 'vanilla' | 'nilext';
   /** The interval of a leader's heartbeats in milliseconds. Default 100. */
@@ -57,11 +60,14 @@ export type OpenMemberOptions = {
    * members wait the full `electionTimeoutMs`.
    */
   readonly electionTimeoutMinMs?: number;
-  /** A leader hands over to a healthy member with a higher priority: a whole number from -1,000 to 1,000. Default 0. */
+  /**
+   * This member's priority for leadership: a whole number from -1,000 to 1,000. A leader transfers leadership to a
+   * healthy member whose priority is higher than the leader's. Default 0.
+   */
   readonly leaderPriority?: number;
   /**
    * The memory for requests, answers, queues and caches, in bytes; at least 64 MiB. The keys need additional memory.
-   * Default: a quarter of the container's or machine's memory beyond 320 MiB, and at most 1 GiB.
+   * Default: (the container's or machine's memory - 320 MiB) / 4, and at most 1 GiB.
    */
   readonly memoryBudgetBytes?: number;
   /**
@@ -76,17 +82,20 @@ export type OpenMemberOptions = {
    */
   readonly backupUrl?: string | URL;
   /**
-   * Lets the member start with an empty store in two cases that otherwise fail with the code `backup-exists`: when
-   * `backupUrl` or `settings['backup-dir']` has a backup of this cluster, and when a restore into `dataDir` did not
-   * finish. Set it for one start only. It deletes the files of an unfinished restore, and nothing else. Default false.
+   * Lets the member start with an empty store in two cases that otherwise fail with the code `backup-exists`:
+   * - `backupUrl` or `settings['backup-dir']` has a backup of this cluster.
+   * - A restore into `dataDir` did not finish. The files of that restore are then deleted.
+   *
+   * The option deletes nothing else. Set it for one start only. Default false.
    */
   readonly startEmpty?: boolean;
   /** The user that `client` logs in as, if authentication is on. */
   readonly user?: UserOptions;
   /**
-   * The TLS settings with which `client` connects to the `https` client URLs of other members. It connects to them only
-   * for one-round-trip writes. Without this option, the client takes its TLS settings from `clusterSecret`. Without
-   * either, it trusts Node.js's default CAs, and presents no client certificate.
+   * The TLS settings with which `client` connects to the `https` client URLs of other members. `client` makes such
+   * connections only for one-round-trip writes (see `replication`). Default: the TLS settings that derive from
+   * `clusterSecret`. If there is no `clusterSecret` either, `client` trusts Node.js's default CAs, and presents no
+   * client certificate.
    */
   readonly clientTls?: TlsOptions<PemSource>;
   /** Other options of `quorate serve` by name, such as `{ 'snapshot-count': 5_000 }`. */
@@ -98,7 +107,7 @@ export type OpenMemberOptions = {
    * warnings.
    */
   readonly logger?: Logger | TextLogger;
-  /** Cancels `openMember` when aborted. Has no effect after it has resolved. */
+  /** Cancels `openMember` when aborted. Has no effect after `openMember` has resolved. */
   readonly signal?: AbortSignal;
 };
 
@@ -110,8 +119,8 @@ export type RestoreOptions = {
    */
   readonly file: string;
   /**
-   * Raises the revision by this number, and compacts all history. Give more than the number of writes since the backup, so
-   * that no revision and no fencing token is given out a second time. Default 0.
+   * Raises the restored store's revision by this number, and compacts all history. Choose a number greater than the
+   * number of writes since the backup, so that no revision and no fencing token is given out a second time. Default 0.
    */
   readonly bumpRevision?: number;
 };
@@ -129,7 +138,7 @@ export type BackupMoment = {
   readonly revision?: number;
   /** Takes the state after this log entry. */
   readonly index?: number;
-  /** The id of a cluster in hexadecimal, if the backup has several. */
+  /** The id of the cluster to restore, in hexadecimal. Needed if `url` holds the backups of several clusters. */
   readonly cluster?: string;
   /**
    * The name of the backup chain to restore from, if the backup has several. A chain is a snapshot and the unbroken
@@ -155,8 +164,8 @@ export type RestoredMoment = {
    */
   readonly time: Date;
   /**
-   * Identifies the restored point exactly, so that you can restore further members to it. That is optional: they can also
-   * join with an empty `dataDir`.
+   * Identifies the restored point exactly. Pass it to `restoreMemberAt` to restore further members to the same point.
+   * Further members need not be restored: they can also join with an empty `dataDir`.
    */
   readonly sameMoment: BackupMoment;
 };

@@ -8,13 +8,16 @@ import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { withJson } from '../with-json.ts';
 
-/** A fault that the cluster reports until it is cleared. A `memberId` of 0n means the whole cluster. */
+/** A fault that the cluster keeps reporting until the alarm is cleared. */
 export type Alarm = {
+  /** The member that has the fault. 0n means the whole cluster. */
   readonly memberId: bigint;
   /**
-   * `NOSPACE`: the member's space quota is used up, and the cluster refuses writes. `CORRUPT`: the member's data
-   * differs from the data of other members, and it serves no requests. `STALE`: the member, or the backup, has acknowledged
-   * writes that the cluster lacks, and no member serves requests.
+   * The kind of fault:
+   * - `NOSPACE`: the member's space quota is used up. The cluster refuses writes.
+   * - `CORRUPT`: the member's data differs from the data of other members. The member serves no requests.
+   * - `STALE`: the member or the backup holds writes that were acknowledged, and that the cluster lacks. No member
+   *   serves requests.
    */
   readonly type: AlarmName;
 };
@@ -52,8 +55,8 @@ export async function readAlarms(caller: Caller, options: CallOptions): Promise<
 export async function clearAlarm(caller: Caller, alarm: Alarm, options: CallOptions): Promise<void> {
   const request = { action: AlarmRequest_AlarmAction.DEACTIVATE, ...fromAlarm(alarm) };
   const method = maintenanceService.methods.alarm;
-  // Writes normally use a client session, but none can be opened during the alarm STALE. So clear that alarm without
-  // one.
+  // `caller.write` uses a client session, but no session can be opened while the alarm STALE is active. So clear STALE
+  // with a write that uses no session.
   if (alarm.type === 'STALE') await caller.call({ method, request, kind: 'write', to: 'leader' }, options);
   else await caller.write(method, request, options);
 }

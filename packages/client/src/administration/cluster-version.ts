@@ -11,14 +11,14 @@ import { withDeepJson } from '../with-json.ts';
  */
 export type ClusterVersion = {
   readonly version: number;
-  /** All members, learners too, by name. */
+  /** All members, including learners, sorted by name. */
   readonly members: readonly MemberVersion[];
   /**
    * The delay between the upgrade of the last member and the automatic rise of the version, as configured on the member
    * that answered.
    */
   readonly delayMs: number;
-  /** Whether the cluster takes one-round-trip writes. */
+  /** Whether the cluster accepts one-round-trip writes, which belong to the replication mode `nilext`. */
   readonly isNilext: boolean;
   /**
    * The revision at which the cluster was raised from version 4, if it was. The TTLs of keys that were deleted before
@@ -41,7 +41,7 @@ export type MemberVersion = {
   readonly isHolding: boolean;
 };
 
-/** The release of Quorate at an endpoint. Null if the server is not Quorate, but etcd for example. */
+/** The release of Quorate at an endpoint. Null if the endpoint runs another server, such as etcd. */
 export async function readRelease(caller: Caller, to: Route, options: CallOptions): Promise<string | null> {
   const method = diagnosticsService.methods.release;
   try {

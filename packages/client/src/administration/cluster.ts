@@ -23,7 +23,7 @@ export type ClusterMember = {
   readonly peerUrls: readonly string[];
   /** The URLs at which clients reach this member. Empty if the member has never started. */
   readonly clientUrls: readonly string[];
-  /** True if it receives the log but has no vote. */
+  /** True if the member receives the log but has no vote. */
   readonly isLearner: boolean;
 };
 
@@ -49,15 +49,19 @@ export type MemberStatus = {
   readonly isLeader: boolean;
   readonly isLearner: boolean;
   readonly term: number;
-  /** The highest log index that it knows to be committed. */
+  /** The highest log index that the member knows to be committed. */
   readonly commitIndex: number;
-  /** The highest log index that it has applied. */
+  /** The highest log index that the member has applied. */
   readonly appliedIndex: number;
   readonly revision: number;
-  /** The size of the database on disk, and how much of it is in use. */
+  /** The size of the database on disk. */
   readonly databaseBytes: number;
+  /** The part of `databaseBytes` that is in use. */
   readonly databaseInUseBytes: number;
-  /** The space quota: the cluster refuses writes once the size in use reaches it. 0 if the member does not report it. */
+  /**
+   * The space quota. The cluster refuses writes once the size in use reaches the quota. 0 if the member reports no
+   * quota.
+   */
   readonly quotaBytes: number;
   /** Alarms and faults, as human-readable text. */
   readonly errors: readonly string[];
@@ -117,7 +121,7 @@ function toHealth({ status }: health.HealthCheckResponse): Health {
   return status === health.HealthCheckResponse_ServingStatus.NOT_SERVING ? 'not-serving' : 'unknown';
 }
 
-/** Sends a change of the membership. Any member forwards it to the leader. */
+/** Sends a membership change. A member that is not the leader forwards the change to the leader. */
 export async function changeMembers<Request extends object, Response extends object>(
   caller: Caller,
   method: UnaryMethod<Request, Response>,

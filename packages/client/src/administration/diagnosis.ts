@@ -9,7 +9,7 @@ export type MemberDiagnosis = {
     readonly dataDirectory: string;
     readonly freeBytes: number;
     readonly totalBytes: number;
-    /** The times of several attempts to write and flush a small file. */
+    /** How long it took to write and flush a small file, for each of several measurements. */
     readonly flushMs: readonly number[];
     /** The error of the disk check; null if there was none. */
     readonly problem: string | null;
@@ -26,14 +26,15 @@ export type MemberDiagnosis = {
    * Empty if there is none, absent if unknown.
    */
   readonly backupChain?: string;
-  /**
-   * The options that should be equal on all members. `effect` is the text to compare between members: the option's
-   * value, or a description of the file that it names. It is empty for an option that is not compared. `argument` is
-   * the value to give to a new member, or empty if it needs none. Absent for releases before 0.3.0.
-   */
+  /** The options that should be equal on all members. Absent for releases before 0.3.0. */
   readonly settings?: readonly {
     readonly name: string;
+    /**
+     * The text to compare between members: the option's value, or a description of the file that the option names.
+     * Empty for an option that is not compared.
+     */
     readonly effect: string;
+    /** The value to give this option on a new member. Empty if a new member needs no value. */
     readonly argument: string;
   }[];
   /** The problems that the member has detected in itself. Absent for releases before 0.3.0. */
@@ -43,14 +44,18 @@ export type MemberDiagnosis = {
     readonly text: string;
     readonly advice: string;
   }[];
-  /** Absent for releases before 0.3.0. */
+  /** The size of the store's history, and how much history is kept. Absent for releases before 0.3.0. */
   readonly history?: {
     /** The puts and deletions since the compacted revision. */
     readonly changes: number;
     /**
-     * The rule for how much history is kept. If the operator has configured a rule, this is `periodic`, `revision` or
-     * `all`. Otherwise it is `default` if the default retention applies, or `unset` for an upgraded or restored store,
-     * to which it does not apply. In both of these cases, `retentionMs` and `count` describe the default retention.
+     * The rule for how much history is kept:
+     * - `periodic`, `revision` or `all`: the operator has configured this rule.
+     * - `default`: no rule is configured, and the default retention applies.
+     * - `unset`: no rule is configured, and the default retention does not apply, because the store was upgraded or
+     *   restored.
+     *
+     * With `default` and `unset`, `retentionMs` and `count` describe the default retention.
      */
     readonly rule: string;
     readonly retentionMs: number;

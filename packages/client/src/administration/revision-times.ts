@@ -1,11 +1,12 @@
-/** The times of revisions, in milliseconds since 1970. `nowMs` is the wall-clock time of the member that answered. */
+/** When each revision was the current one, as one member has recorded it. Times are in milliseconds since 1970. */
 export type RevisionTimes = {
   readonly clusterId: bigint;
   readonly memberId: bigint;
+  /** The wall-clock time of the member that answered. */
   readonly nowMs: number;
   /**
-   * Each revision was the current one from `fromMs` to `untilMs`. Sorted oldest first. The list is a sample, which gets
-   * sparser with age.
+   * In each span, `revision` was the current revision from `fromMs` to `untilMs`. Sorted oldest first. Not every
+   * revision is listed: the further back in time, the fewer are.
    */
   readonly spans: readonly { readonly revision: number; readonly fromMs: number; readonly untilMs: number }[];
 };

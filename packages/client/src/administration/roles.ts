@@ -38,7 +38,10 @@ export class Roles {
     await this.#caller.write(methods.roleDelete, { role: named('role', name) }, options);
   }
 
-  /** Permits access to keys. If the role has a permission for exactly this range, it is replaced. */
+  /**
+   * Gives a role access to a range of keys. The new permission replaces any permission that the role has for exactly
+   * this range.
+   */
   async grantPermission(
     name: string,
     access: Access,
@@ -67,7 +70,7 @@ export class Roles {
     return (await this.#caller.read(methods.roleList, {}, options)).roles;
   }
 
-  /** The permissions of a role. Users may ask for those of their own roles. */
+  /** The permissions of a role. A user who has the role may read them without the role `root`. */
   async permissions(name: string, options: CallOptions = {}): Promise<readonly Permission[]> {
     callOptions.check('roles.permissions', options, arguments[2]);
     const request = { role: named('role', name) };

@@ -44,7 +44,8 @@ export async function* readSnapshot(
         if (signal.aborted) throw cancelled(signal, 'none');
         if (next.value !== null) {
           const { error, advice } = streamFailed(sender, opened, next.value);
-          // `wrong-cluster` is worth a retry: the client may have just switched to this member's restored cluster.
+          // Also retry after `wrong-cluster`. This member's cluster may have been restored, and the client may have
+          // switched to the restored cluster since it sent the request.
           const mayPass = advice === 'log-in' || error.code === 'wrong-cluster';
           if (!mayPass || hasBegun || logins === loginsMax) throw error;
           yield* readSnapshot(sender, route, signal, logins + 1);

@@ -10,14 +10,14 @@ import { describeArgument, QuorateError } from '../quorate-error.ts';
  * to five minutes.
  */
 export type UsageOptions = CallOptions & {
-  /** What separates the levels of keys. Default: `/`. */
+  /** The separator that divides a key into levels, like the directories of a path. Default: `/`. */
   readonly separator?: Bytes;
   /**
-   * Groups keys into rows by their first `depth` levels after the prefix. A key with fewer separators gets its own row.
-   * Default: 1.
+   * Groups keys into rows by their first `depth` levels after the prefix. A key with fewer than `depth` separators
+   * after the prefix gets its own row. Default: 1.
    */
   readonly depth?: number;
-  /** The most rows, up to 1,000. Default: 20. */
+  /** The maximum number of rows to return, from 1 to 1,000. Default: 20. */
   readonly limit?: number;
 };
 
@@ -25,9 +25,9 @@ export type UsageOptions = CallOptions & {
 export type UsageSum = {
   readonly keys: number;
   readonly liveBytes: number;
-  /** Replaced versions and deletions that are not compacted. */
+  /** The size of the replaced versions and the deletions that have not been compacted yet. */
   readonly historyBytes: number;
-  /** Puts and deletions of keys within `windowMs`. Null if they are unknown. */
+  /** The rate of puts and deletions of these keys, averaged over `Usage.windowMs`. Null if `windowMs` is 0. */
   readonly writesPerSecond: number | null;
 };
 
@@ -43,7 +43,9 @@ export type PrefixUsage = UsageSum & {
 export type Usage = {
   /** The rows, sorted by the sum of live and history bytes, largest first. */
   readonly rows: readonly PrefixUsage[];
-  /** The sum of the rows beyond the limit, and their number. */
+  /**
+   * The totals of the rows that were left out because of the option `limit`. `rest.rows` is the number of those rows.
+   */
   readonly rest: UsageSum & { readonly rows: number };
   readonly total: UsageSum;
   /**
@@ -52,10 +54,10 @@ export type Usage = {
    */
   readonly store?: {
     readonly leases: number;
-    /** An estimate. */
+    /** The estimated size of the leases. */
     readonly leaseBytes: number;
     readonly clientSessions: number;
-    /** An estimate, with the answers that are kept for retries. */
+    /** The estimated size of the client sessions, including the answers that they keep for retried writes. */
     readonly clientSessionBytes: number;
     /** The rest of the size in use, such as the headers of versions and the engine's pages. */
     readonly overheadBytes: number;

@@ -31,7 +31,7 @@ import type { CallEnd } from '../waiting/admission-queue.ts';
 /** Writes that are buffered until the end of the event loop's iteration, to be sent as a batch. */
 export type HeldWrites = { sendIndividually(): void };
 
-/** `path` is absent for the puts of a batch. */
+/** The fields of a call that `Caller.end` needs. `path` is absent for a put that was sent in a batch. */
 type EndedCall = Pick<PreparedCall, 'writeId' | 'ticket'> & { readonly path?: string };
 
 const txnPath = kvService.methods.txn.path;
@@ -46,7 +46,10 @@ export class Caller implements MemberLister {
   readonly sender: Sender;
   readonly limiter: CallLimiter;
   readonly sessions: ClientSessions;
-  /** The top-level client's caller, shared by all its namespaces. It takes full keys, with any namespace prefix. */
+  /**
+   * The `Caller` of the top-level client, shared by all namespaces of that client. Keys that are passed to `root` must
+   * already include any namespace prefix.
+   */
   readonly root: Caller;
   readonly scope: Scope;
   readonly watchStarts: WatchStarts;
@@ -59,7 +62,7 @@ export class Caller implements MemberLister {
   /** Lease renewals have their own slots. If they queued behind other calls, a busy process could lose its leases. */
   readonly #renewals: CallLimiter;
 
-  /** The caller of a namespace has a `parent`, whose sender, limiters and sessions it shares. */
+  /** `parent` is given for the `Caller` of a namespace, which shares the parent's sender, limiters and sessions. */
   constructor(settings: Settings, parent?: Caller) {
     this.settings = settings;
     this.root = parent?.root ?? this;
@@ -164,8 +167,8 @@ export class Caller implements MemberLister {
   }
 
   /**
-   * Encodes the request. A write also enters the queue that orders writes, so the caller must call `admit` next. Throws
-   * `invalid-argument`, `cancelled` or `request-too-large`.
+   * Encodes the request. A write to keys also enters the queue that orders writes, so `admit` must be called next.
+   * Throws `invalid-argument`, `cancelled` or `request-too-large`.
    */
   prepare<Request extends object, Response extends object>(
     unary: UnaryCall<Request, Response>,
@@ -185,9 +188,12 @@ export class Caller implements MemberLister {
   /**
    * Waits until a call may start, and acquires its concurrency slot. Returns null if there is no need to wait.
    *
-   * A write, which has a `ticket`, waits for four things in turn. First for earlier writes to its keys, so that a hot
-   * key does not take all slots. Then for a slot. Then until no watch that this client has just opened can miss the
-   * write. Last for room in the `WriteWindow`, which limits the writes in flight during overload.
+   * A call without a `ticket` waits only for a slot. A write with a `ticket` waits for these, in order:
+   * 1. Earlier writes to its keys. This wait comes first, so that the writes to a hot key do not take all slots.
+   * 2. A slot.
+   * 3. A start revision for each watch on its keys that this client is still opening. Without one, the watch could
+   *    miss the write.
+   * 4. Room in the `WriteWindow`, which limits the writes in flight during overload.
    */
   admit(ticket: WriteTicket | null, limit: TimeLimit, signal: AbortSignal | undefined): Promise<void> | null {
     if (ticket === null) return this.limiter.acquire(limit, signal);
@@ -204,8 +210,9 @@ export class Caller implements MemberLister {
   }
 
   /**
-   * Like `admit`, for the revocation of a lease. The request does not name the keys that it deletes. So it waits until
-   * none of the watches that this client has just opened, on whatever keys, can miss the deletions.
+   * Like `admit`, for the revocation of a lease. A revocation deletes keys that its request does not name. So the call
+   * waits until every watch that this client is still opening, on any key, has a start revision. Without one, a watch
+   * could miss the deletions.
    */
   #admitRevocation(call: PreparedCall): Promise<void> | null {
     const follow = (): Promise<void> | null =>
@@ -273,8 +280,8 @@ export class Caller implements MemberLister {
   }
 
   /**
-   * Retries a call that has its slot until it ends, then releases the slot. `first` is the first attempt, or null if none
-   * was made.
+   * Retries a call until it succeeds or fails for good, then releases its slot. The call must already hold the slot.
+   * `first` is the result of the first attempt, or resolves to null if no attempt was made.
    */
   async complete<Response extends object>(
     call: PreparedCall<Response>,

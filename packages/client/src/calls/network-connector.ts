@@ -2,8 +2,8 @@ import { NetworkConnection } from '../transport/network-connection.ts';
 import { type QuorateClientOptions, toSettings } from '../client-options.ts';
 
 /**
- * Returns the default `connect` function for these options. A custom `connect` can delegate to it for the endpoints that
- * it does not handle itself. Throws `invalid-argument`.
+ * Returns the default `connect` function for these options. A custom `connect` can call the returned function for
+ * endpoints that need no special handling. Throws `invalid-argument`.
  */
 export function networkConnector(
   options: QuorateClientOptions,

@@ -12,8 +12,8 @@ import type { EndedAttempt, Sender } from './sender.ts';
 import { publishRetry } from '../diagnostics/request-events.ts';
 
 /**
- * The calls that report a member's state. They are first tried without a login, so that they work during an outage:
- * etcd and earlier releases of Quorate need a majority to log a user in, but answer these calls without a majority if
+ * The calls that report a member's state. The client first tries them without logging in, so that they work during an
+ * outage. On etcd and on earlier releases of Quorate, a login needs a majority. These calls need no majority there, if
  * the client has a certificate.
  */
 const sameForAllUsers: ReadonlySet<string> = new Set([
@@ -60,8 +60,8 @@ export async function tryUntilDone<Response extends object>(
     const { error } = failure;
     if (error.outcome === 'unknown') call.uncertain = error;
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);
-    // If this member keeps rejecting the token and has also refused a login, the client cannot get a token that it
-    // accepts. Treat the member as unavailable, because another member may still work.
+    // If this member keeps rejecting the token and has also refused a login, the client cannot get a token that this
+    // member accepts. Treat the member as unavailable, because another member may still work.
     const loginRefusal = logins > 1 && failure.advice === 'log-in' ? route.health.loginRefusal : null;
     if (failure.advice === 'log-in' && route !== refuser) {
       // Count only consecutive refusals by the same member: members with different clocks may each need their own login.
@@ -110,7 +110,7 @@ export async function attemptWithLogin(
 ): Promise<EndedAttempt> {
   const needsLogin = !sender.settings.login.isReady && (wasRefused || !sameForAllUsers.has(call.path));
   const refusal = needsLogin ? await logIn(sender, call.deadlineMs, call.signal) : null;
-  // If the login has shown that this member is not answering, pick another.
+  // If a request to this member is overdue after the login, send the attempt to a newly picked member.
   const isLeft = needsLogin && route.health.isLate;
   if (refusal === null) return sender.attempt(call, isLeft ? sender.pick(call.to) : route, tried);
   // If an earlier attempt has an unknown outcome, report that instead of the login error.

@@ -71,7 +71,10 @@ export class Sender implements LegSender {
     return this.endpoints.pick(to === 'any' ? this.endpoints.next() : this.leader.route(), tried);
   }
 
-  /** Makes one attempt. If necessary, it first waits for earlier writes to the call's keys, and connects. */
+  /**
+   * Makes one attempt. Before sending, waits for earlier writes to the call's keys and connects, if either is
+   * necessary.
+   */
   async attempt(call: PreparedCall, route: Route, tried = noRoutes): Promise<EndedAttempt> {
     const { order } = this;
     if (route.isRetired) route = this.pick(call.to, tried);
@@ -79,7 +82,8 @@ export class Sender implements LegSender {
       const { ticket } = call;
       const earlier = order.routeToFollow(ticket);
       const followed = this.endpoints.routes.find((each) => each === earlier) ?? route;
-      // Do not return to an endpoint that this round of retries has tried, or the round would never reach its backoff.
+      // Follow the earlier write to its endpoint only if that endpoint is not in `tried`. The call backs off once it
+      // has tried all endpoints, and would never get there if it kept returning to the same one.
       if (!tried.has(followed) && call.maySend(order, followed)) {
         route = followed;
       } else {
@@ -157,9 +161,9 @@ export class Sender implements LegSender {
   #ask(request: Sendable, route: Route): Promise<UnaryResult> {
     const nowMs = this.settings.clock.nowMs();
     this.discovery.refreshIfDue(nowMs);
-    // An attempt normally gets only a share of the call's remaining time, so that it can fail over. Under heavy write
-    // load, give a write all of that time: it is probably just queued, and failing over would only add a duplicate to
-    // the log. The hedger still detects a hung member.
+    // An attempt normally gets only a share of the call's remaining time, so that the call can fail over. Under heavy
+    // write load, a write's attempt gets all the remaining time. A slow write is then probably just queued, and failing
+    // over would only add a duplicate to the log. The hedger still detects a hung member.
     const staysHere = this.window.isBusy && this.hedger !== null && request.kind !== 'read';
     return route.connection.unary(
       request.attempt(nowMs, staysHere ? 1 : this.endpoints.routes.length, this.order),

@@ -13,15 +13,16 @@ import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 /** The current leader of an election, with the value that it proclaims. */
 export type Leader = {
   readonly key: Uint8Array;
-  /** The entry with the leader's value, which `text()` returns as text. */
+  /** The leader's key-value entry. `entry.text()` returns the leader's value as text. */
   readonly entry: KeyValue;
   /** A number that is greater for each new leader. */
   readonly fencingToken: number;
 };
 
 /**
- * The leadership of an election. As with `Lock`, a leader that was paused may not know yet that it has been replaced. To
- * prevent split brain, pass `fencingToken` to the external resources that the leader changes, and `held` to its writes.
+ * The leadership of an election. As with `Lock`, a leader that was paused may not know yet that it has been replaced.
+ * To prevent split brain, pass `fencingToken` to the external resources that the leader changes, and pass `held` to the
+ * leader's writes to the store.
  */
 export class Leadership implements AsyncDisposable {
   readonly #ownership: Ownership;
@@ -93,8 +94,9 @@ export async function* observeLeaders(
       ? readOwner()
       : caller.sender.pauses.throughOutages(readOwner, end));
     const target = owner === null ? { prefix } : owner.key;
-    // Open the watch before yielding. A new watch assumes that its start revision belongs to the cluster that answered
-    // last, and the cluster might be restored while the consumer runs.
+    // Open the watch before yielding, because the cluster might be restored while the consumer runs. A new watch
+    // assumes that its start revision comes from the cluster that answered the client last. A watch opened after the
+    // restore would therefore apply the old cluster's `revision` to the restored cluster.
     const watch = client.watch(target, { startRevision: revision + 1, signal });
     try {
       if (owner !== null && (last === null || !isSameEntry(owner, last))) {

@@ -29,9 +29,9 @@ export async function tryLock(
 }
 
 /**
- * A lock that this process holds. No other process holds it while its key exists. But a process that was paused may not
- * know yet that it has lost the lock: pass `fencingToken` to the resource that the lock protects, or `held` to writes.
- * See docs/guides/locks.md.
+ * A lock that this process holds. No other process holds the lock while `key` exists. But a process that was paused may
+ * not know yet that it has lost the lock. So pass `fencingToken` to the resource that the lock protects, or `held` to
+ * writes. See docs/guides/locks.md.
  */
 export class Lock implements AsyncDisposable {
   readonly #ownership: Ownership;

@@ -13,19 +13,25 @@ import { type SupervisionOptions, Supervisor } from './supervisor.ts';
 
 export type RegisterOptions = SupervisionOptions;
 
-/** At `revision`, the key was attached to the lease `holder`. `lease` is the lease that this registration renews. */
+/**
+ * The result of an attempt to write the key:
+ * - `lease`: the lease that this registration renews.
+ * - `holder`: the id of the lease that the key was attached to. It may be another registration's lease.
+ * - `revision`: the store's revision at which `holder` was observed.
+ */
 type Placement = { readonly lease: Lease; readonly holder: bigint; readonly revision: number };
 
 /**
  * How many of its lost leases a registration remembers, in order to recognize a key that it wrote earlier. If the key
- * is attached to a forgotten lease, the registration takes it for another process's key, and waits until it expires.
+ * is attached to a forgotten lease, the registration assumes that another process wrote the key, and waits until the
+ * key expires.
  */
 const lostLeasesMax = 8;
 /** How many times in a row a registration tries to write its key. After that it reports a conflict and backs off. */
 const attemptsMax = 3;
 /**
- * The most registrations that share a key. This bounds a program that keeps registering the same value without ever
- * closing.
+ * The most registrations of one client that share a key. Beyond this number, the oldest are closed. Without the limit,
+ * registrations would pile up in a program that keeps registering the same value and never closes them.
  */
 const sharersMax = 100;
 
@@ -55,13 +61,15 @@ export type Registration = AsyncDisposable & {
 };
 
 /**
- * The key's lease identifies the registration that owns the key. A new registration takes the key over once. The
- * displaced registration then waits until the key is gone, so that two registrations never fight over it. Closing revokes
- * only the registration's own leases, so it cannot delete a successor's key.
+ * The key's lease identifies the registration that owns the key. A new registration takes the key over once. What
+ * happens to the registration that had the key depends on its client and its value:
+ * - Another client: the displaced registration waits until the key is gone, so that the two never fight over the key.
+ * - The same client, another value: the displaced registration is closed. It is closed after the takeover, so the key
+ *   is never absent.
+ * - The same client, the same value: the registrations share the key. When one ends, it moves the key to the lease of
+ *   another.
  *
- * An earlier registration of the same client with a different value is closed instead of waiting. That happens after the
- * takeover, so the key is never absent. Registrations with the same value share the key: when one ends, it moves the key
- * to the lease of another.
+ * Closing a registration revokes only its own leases, so closing cannot delete a successor's key.
  */
 export class KeptRegistration implements Registration {
   readonly ready: Promise<void>;
@@ -80,15 +88,20 @@ export class KeptRegistration implements Registration {
    * process.
    */
   #generation: number | null = null;
-  /** The lease that holds the key: this registration's own, or that of a registration that shares the key. */
+  /**
+   * The lease that the key is attached to, if it is this registration's lease or the lease of a registration that
+   * shares the key. Otherwise null.
+   */
   #keptBy: Lease | null = null;
   /** Whether `ready` has resolved. */
   #isReady = false;
-  /** Whether `register` has resolved. A registration that was refused does not replace earlier ones. */
+  /**
+   * Whether `register` has resolved. If `register` has rejected, `#end` leaves earlier registrations of the key open.
+   */
   #isAccepted = false;
   /**
-   * Resolves when the first attempt to write the key has ended. A later registration that replaces this one waits for
-   * that, because closing this one earlier would make its `register` call reject.
+   * Resolves when the first attempt to write the key has ended. `#closeAsReplaced` waits for this promise, because
+   * closing the registration during that attempt would make its `register` call reject.
    */
   readonly #attempted = Promise.withResolvers<void>();
   readonly #open: Map<string, KeptRegistration[]>;
@@ -114,7 +127,7 @@ export class KeptRegistration implements Registration {
     this.ready.catch(() => undefined);
   }
 
-  /** `QuorateClient.register` calls it. */
+  /** Creates and starts a registration, for `QuorateClient.register`. */
   static async open(
     client: QueueClient,
     caller: Caller,
@@ -177,7 +190,10 @@ export class KeptRegistration implements Registration {
     return this.#lostLeases.concat(this.#lease ?? []);
   }
 
-  /** The lease with this id, if it belongs to this registration or to another that shares the key. */
+  /**
+   * Returns the lease with this id, if the lease belongs to this registration or to another that shares the key.
+   * Otherwise null.
+   */
   #sharedLease(id: bigint): Lease | null {
     const hasId = (lease: Lease): boolean => lease.id === id;
     const owner = this.#ofSameKey.findLast((each) => each.#leases.some(hasId));
@@ -236,8 +252,8 @@ export class KeptRegistration implements Registration {
     // registrations start at once, only one can win each attempt, and the others would run out of attempts.
     if (isRetry && this.#sharedLease(holder)?.lost.aborted === false) return { lease, holder, revision };
     try {
-      // If this request is delayed, the condition keeps it from overwriting the key after a later registration has
-      // taken it over.
+      // The condition on `modRevision` matters if this request is delayed: the put must not overwrite the key after a
+      // later registration has taken the key over.
       const written = await this.#client
         .transaction()
         .if(compare(key, 'modRevision', '=', modRevision))
@@ -292,8 +308,8 @@ export class KeptRegistration implements Registration {
 
   async #end(): Promise<void> {
     this.#ready.reject(this.#supervisor.signal.reason);
-    // Close the earlier registrations that this one replaces, so that an old value cannot come back. There is one
-    // exception: an earlier registration stays open if an outage kept both it and this one from becoming ready.
+    // Close the earlier registrations that this one replaces, so that an old value cannot come back. An earlier
+    // registration stays open if neither it nor this registration has ever become ready, as during an outage.
     const replaced = this.#isAccepted
       ? this.#outdated.filter((earlier) => this.#isReady || earlier.#isReady)
       : [];
@@ -326,8 +342,8 @@ export class KeptRegistration implements Registration {
     try {
       await move.commit();
     } catch (error) {
-      // A failed move is harmless: the heir writes the key again once it is gone. Do not report `lease-not-found`: it
-      // concerns the heir's lease, and the heir reports that loss itself.
+      // A failed move is harmless: the heir writes the key again once the key is gone. Do not report `lease-not-found`,
+      // which means that the heir's lease is lost. The heir reports that loss itself.
       const isHeirs = error instanceof QuorateError && error.code === 'lease-not-found';
       if (!isHeirs && !heir.#caller.isClosed) this.#supervisor.reportOwn(error);
     }

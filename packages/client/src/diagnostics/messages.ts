@@ -13,19 +13,22 @@ export type TracedError = {
   readonly message: string;
 };
 
-/** The message of the tracing channel `quorate:call`. All events of a call have the same object. It has no keys, values or results. */
+/**
+ * The message of the tracing channel `quorate:call`. All events of one call get the same message object. The message
+ * contains no keys, values or results.
+ */
 export type TracedCall = {
   /** Such as `put`, `values.update` or `transaction.commit`. */
   readonly method: string;
   /** Set before the event `error`. */
   error?: TracedError;
-  /** How many times the callback of `transact` or `values.update` has started. Set at its first run. */
+  /** How many times the callback of `transact` or `values.update` has started. Absent until the callback first runs. */
   runs?: number;
   /** The option `label` of `transact`. */
   label?: string;
   /**
-   * The `host:port` that answered the call's latest request, or that was tried last. Set only while the event `start` has
-   * a subscriber. Never set for a write that goes to all voters, or by an embedded member's own client.
+   * The `host:port` that answered the call's latest request, or that was tried last. Set only while the event `start`
+   * has a subscriber. Never set for a write that goes to all voters. The `client` of an embedded member never sets it.
    */
   endpoint?: string;
 };
@@ -34,7 +37,7 @@ export type TracedCall = {
 export type RetryMessage = {
   /** The calls that the request serves. Empty for background work, and while `quorate:call` has no subscriber. */
   readonly calls: readonly TracedCall[];
-  /** Where the attempt has failed. Null if it went to all voters. */
+  /** The endpoint at which the attempt failed. Null if the attempt went to all voters. */
   readonly endpoint: string | null;
   readonly error: TracedError;
   /** The pause before the next attempt, in milliseconds. */
@@ -48,8 +51,12 @@ export type RetryMessage = {
 export type EndpointMessage = {
   /** The calls that the request serves: several for a batch of puts, and none for background work. */
   readonly calls: readonly TracedCall[];
-  /** `from` and `to` are both `host:port`. They are equal if one address leads to several members, as with a proxy. */
+  /** The `host:port` of the overdue request (`quorate:hedge`), or of the previous request (`quorate:endpoint`). */
   readonly from: string;
+  /**
+   * The `host:port` of the copy (`quorate:hedge`), or of the new request (`quorate:endpoint`). It can equal `from` if
+   * one address leads to several members, as with a proxy.
+   */
   readonly to: string;
 };
 

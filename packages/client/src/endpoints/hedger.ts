@@ -26,11 +26,13 @@ export interface LegSender {
 }
 
 /**
- * Limits for hedging on the connection that the original request used. Behind a proxy, such a copy may reach another
- * member, but it may also reach the same one. So it is sent only after a second, and only while the request has fewer
- * than `sameRouteLegsMax` copies in flight, counting the original.
+ * How long a request must be unanswered before it is copied on its own connection: one second. Behind a proxy, such a
+ * copy may reach another member, but it may also reach the same slow member.
  */
 const sameRouteTicks = 1_000 / tickMs;
+/**
+ * A request is copied on its own connection only while it has fewer copies in flight than this, counting the original.
+ */
 const sameRouteLegsMax = 3;
 
 /**
@@ -62,7 +64,7 @@ export class Hedger {
     return new Promise((resolve) => this.#start(new Race(request, resolve), route));
   }
 
-  /** Sends no more copies. */
+  /** Stops hedging: no further copies are sent. */
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
@@ -112,7 +114,8 @@ export class Hedger {
       if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
       if (failure.advice === 'give-up') race.copiesLeft = 0;
       // The failed copy was the trial that tests the slow member (see the class comment). Allow this write another
-      // copy, because later writes are queued behind it. Only the hedging budget limits how often this repeats.
+      // copy, because later writes are queued behind it. Only the hedging budget limits the number of such extra
+      // copies.
       else if (race.request.kind === 'session-write' && race.legs[0]?.route.health.trial === race)
         race.copiesLeft ||= 1;
       for (const { route: waiting } of race.legs) waiting.health.noteFailedCopy(race);
@@ -175,13 +178,17 @@ export class Hedger {
     const { state, trial } = route.health;
     if (state === 'overdue' && trial !== null && (trial !== race || !this.#mayShareRoute(leg))) return false;
     // Do not use a write as the trial copy while it waits for an earlier write. The copy would be refused as out of
-    // order, which says nothing about the slow member, and spends the budget that the earlier write needs.
+    // order, and that refusal says nothing about the slow member. The copy would also spend hedging budget that the
+    // earlier write needs.
     if (state === 'overdue' && race.request.ticket?.blocker) return false;
-    // While the token is being replaced, a copy would go without it, and a member could attribute the copy to another
-    // user.
+    // While the auth token is being replaced, a copy would carry no token, and a member could attribute the copy to
+    // another user.
     if (!login.isReady && token !== login.token) return false;
-    // Hedge a login only with good evidence that it is stuck. Checking a password is expensive, and a new client has no
-    // latency samples yet, so many clients that start together would all send needless copies.
+    // Checking a password is expensive, and a new client has no latency samples yet. Many clients that start together
+    // would all send needless copies of their logins. So copy a login only if one of these holds:
+    // - The client has latency samples (`hasAnswers`).
+    // - The login's connection is not ready, or its route is retired.
+    // - The login may be copied on its own connection, because it has waited for `sameRouteTicks`.
     const isLogin = race.request.path === authService.methods.authenticate.path;
     return (
       !isLogin ||

@@ -13,9 +13,10 @@ export type JobRules = {
    */
   readonly missed?: 'latest' | 'all';
   /**
-   * How late a run may start, in milliseconds after its due time. If no process has begun to claim the due time by
-   * then, it is skipped. Allow a second or more, because timers are never exact. A run can still start later than this
-   * if an outage delays a claim that has begun. Default: no limit.
+   * How late a run may start, in milliseconds after its due time. A process claims a due time in the store before it
+   * runs the job. If no process has begun its claim within this limit, the due time is skipped. A run can still start
+   * later than the limit if an outage delays a claim that has begun. Allow a second or more, because timers are never
+   * exact. Default: no limit.
    */
   readonly lateMaxMs?: number;
   /**
@@ -33,7 +34,7 @@ export type JobDefinition = Required<Omit<JobRules, 'lateMaxMs'>> & {
   readonly since: string;
 };
 
-/** Checks the rules. Rejects with `invalid-argument`. */
+/** Checks the expression and the rules, and fills in the defaults. Rejects with `invalid-argument`. */
 export async function defineJob(expression: string, rules: JobRules, dateMs: number): Promise<JobDefinition> {
   const { timeZone = 'UTC', missed = 'latest', lateMaxMs, attemptsMax = 1 } = rules;
   await DueTimes.of(expression, timeZone);
@@ -51,7 +52,7 @@ export async function defineJob(expression: string, rules: JobRules, dateMs: num
   };
 }
 
-/** Whether two definitions have the same rules. */
+/** Whether two definitions are equal in every field except `since`. */
 export function hasSameRules(one: JobDefinition, other: JobDefinition): boolean {
   return JSON.stringify({ ...one, since: '' }) === JSON.stringify({ ...other, since: '' });
 }
@@ -71,8 +72,8 @@ export function isTooLate({ lateMaxMs }: JobDefinition, dueAt: Date, dateMs: num
 }
 
 /**
- * The due time to handle next after `afterMs`, in milliseconds since 1970. It may be in the past. Infinity if there is
- * none.
+ * Returns the due time to handle next after `afterMs`, in milliseconds since 1970, or Infinity if there is none.
+ * `dateMs` is the current time. The result is earlier than `dateMs` if a due time was missed.
  */
 export async function nextDueMs(job: JobDefinition, afterMs: number, dateMs: number): Promise<number> {
   const dueTimes = await DueTimes.of(job.expression, job.timeZone);
