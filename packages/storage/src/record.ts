@@ -37,13 +37,17 @@ export const recordTypes = {
 
 const recordTypeMax = 9;
 
-/** The state of the log before the first record of a segment. It allows older segments to be removed. */
+/**
+ * The state of the log before the first record of a segment. With this state, the log can be recovered even after the
+ * older segments have been deleted.
+ */
 export type Checkpoint = {
   readonly term: Term;
   readonly vote: MemberId | null;
   readonly commit: LogIndex;
-  /** The last entry that is no longer needed, and its term. Both are 0 if none was removed. */
+  /** The index of the last entry that is no longer needed. 0 if no entry was removed. */
   readonly removedThrough: LogIndex;
+  /** The term of the entry at `removedThrough`. 0 if no entry was removed. */
   readonly removedTerm: Term;
   readonly lastIndex: LogIndex;
   readonly snapshot: SnapshotDescription | null;
@@ -72,11 +76,13 @@ export type LogRecord =
 
 /** One record in a buffer. Readers reuse the object for the next record, so do not keep it. */
 export type RecordView = {
-  /** The buffer, and a view of the whole buffer. */
+  /** The buffer that contains the record. */
   bytes: Uint8Array;
+  /** A view of all of `bytes`. */
   view: DataView;
-  /** Where the record starts in the buffer (`at`), and in its segment (`offset`). */
+  /** Where the record starts in `bytes`. */
   at: number;
+  /** Where the record starts in its segment. */
   offset: number;
   type: number;
   payloadBytes: number;
@@ -96,8 +102,9 @@ export function recordBytes(payloadBytes: number): number {
 }
 
 /**
- * Reads the record header at `at` in the buffer, which is at `offset` in the segment. Returns false if this cannot be a
- * record. The payload need not be in the buffer yet.
+ * Reads a record header into `record`. The header starts at position `at` in the buffer, and at position `offset` in
+ * the segment. Returns false if the header has an unknown type, or a batch start beyond `offset`. The payload need
+ * not be in the buffer yet.
  */
 export function readRecordHeader(record: RecordView, at: number, offset: number): boolean {
   const word = record.view.getUint32(at + 4, true);
@@ -119,7 +126,10 @@ export function recordCrc(bytes: Uint8Array, at: number, length: number, salt: n
   return crc32(bytes.subarray(at + 4, at + length), salt);
 }
 
-/** Adds an intact record to the digest of the records of one write, which starts at 0. */
+/**
+ * Returns `digest` extended by an intact record. A digest is a checksum over the records of one write. Pass 0 as
+ * `digest` for the first record.
+ */
 export function addToDigest(digest: number, record: RecordView): number {
   // Hash only the header: it contains the record's CRC, which already covers the payload.
   return crc32(record.bytes.subarray(record.at, record.at + recordHeaderBytes), digest);

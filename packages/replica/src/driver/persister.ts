@@ -6,13 +6,19 @@ import { ReplicaError } from '../replica-error.ts';
 
 /** The events of the persister. */
 export type PersisterEvents = {
-  /** Everything up to `batch` is durable, and `messages` may be sent. `batch` is null if nothing was written. */
+  /**
+   * The write with the number `batch` and all earlier writes are durable, so `messages` may be sent. `batch` is null
+   * if only messages were queued.
+   */
   durable(batch: number | null, messages: readonly Message[]): void;
   /** The disk has failed. The current write may or may not be durable, so the member must stop. */
   failed(error: unknown): void;
 };
 
-/** One group commit: the disk writes of consecutive outputs of the core, and the messages to send once they are durable. */
+/**
+ * One group commit: the disk writes that consecutive outputs of the Raft core have asked for, and the messages to
+ * send once those writes are durable.
+ */
 type Group = {
   readonly kind: 'group';
   readonly persists: Persist[];
@@ -20,7 +26,7 @@ type Group = {
   bytes: number;
 };
 
-/** An operation on the log between two writes. */
+/** An operation that `exclusive` has queued. No group is written while the operation runs. */
 type Task = {
   readonly kind: 'task';
   readonly run: () => Promise<void>;
@@ -28,8 +34,8 @@ type Task = {
 };
 
 /**
- * Makes the outputs of the core durable in order, and holds back the messages that depend on them (Raft, figure 2:
- * "updated on stable storage before responding to RPCs").
+ * Performs the disk writes that the Raft core asks for, in order. Holds back each message until the writes that it
+ * depends on are durable (Raft, figure 2: "updated on stable storage before responding to RPCs").
  *
  * Group commit: everything that is queued during one write goes to the disk as one write with one fsync.
  */
@@ -55,7 +61,9 @@ export class Persister {
     return this.#queuedBytes;
   }
 
-  /** Whether entries are on their way to the disk, so that `durable` will be called. */
+  /**
+   * Whether any bytes of commands are queued or being written. If so, the `durable` event will follow their write.
+   */
   get isWriting(): boolean {
     return this.#queuedBytes > 0;
   }

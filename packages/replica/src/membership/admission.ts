@@ -7,13 +7,14 @@ export type Admission = {
   readonly name: string;
   readonly peerUrl: string;
   /**
-   * The id of the member at this URL whose data is lost, and which the new member replaces. Null if there is none. With
-   * only the URL to go by, a delayed duplicate of this request would remove the new member.
+   * The id of the member at `peerUrl` whose data is lost, and which the new member replaces. Null if there is none.
+   * The request names the old member by id, because the new member has the same URL: a delayed duplicate of a request
+   * by URL would remove the new member.
    */
   readonly replaces: MemberId | null;
   /**
-   * Whether the new member gets a vote once it has caught up. False if it replaces a learner that was not meant to
-   * vote.
+   * Whether the new member is promoted to a voter once it has caught up. False if the replaced member is a learner
+   * that was not waiting for promotion.
    */
   readonly becomesVoter: boolean;
 };
@@ -22,7 +23,10 @@ type Admitting = {
   changeMembership(changes: readonly MembershipChange[], call: Call): Promise<MembershipOutcome>;
 };
 
-/** Removes the old member and adds the new one in one change. Resolves with the new id when a majority has committed it. */
+/**
+ * Adds the new member, and in the same change removes the member `replaces`, if there is one. Resolves with the new
+ * member's id once the change is committed.
+ */
 export async function admit(member: Admitting, admission: Admission, call: Call): Promise<MemberId | null> {
   const { name, peerUrl, replaces: id, becomesVoter } = admission;
   const addition = { kind: 'add', name, peerUrls: [peerUrl], becomesVoter } as const;

@@ -2,8 +2,8 @@ import type { PeerCallError } from '../peers/peer-call.ts';
 import { ReplicaError, type ReplicaErrorCode, replicaErrorCodes } from '../replica-error.ts';
 
 /**
- * Translates a failed call to the leader into the outcome of the requested operation. After `not-leader` the operation
- * has not begun, and can be retried at another member.
+ * Translates a failed call to the leader into the error of the requested operation. The code `not-leader` means that
+ * the operation has not begun, and can be retried at another member.
  */
 export function leaderFailure(error: PeerCallError): ReplicaError {
   switch (error.code) {

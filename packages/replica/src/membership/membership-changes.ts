@@ -24,7 +24,7 @@ import {
 import { type AskMember, RollCall } from './roll-call.ts';
 import { chooseSuccessor } from './successor.ts';
 
-/** The state of the cluster in one iteration. */
+/** What this member knows about the cluster during one iteration of the driver's loop. */
 export type MembershipView = Omit<ClusterView, 'configuration'> & {
   readonly status: RaftStatus;
   /** The configurations that may be in force. See `RaftCore.configurations`. */
@@ -38,7 +38,7 @@ export type MembershipView = Omit<ClusterView, 'configuration'> & {
 type Stage =
   /** The change has not been proposed yet. */
   | { readonly kind: 'waiting' }
-  /** The change removes this leader. It transfers leadership, and the next leader makes the change. */
+  /** The change removes this leader, so this leader transfers leadership. The next leader makes the change. */
   | { readonly kind: 'handing-over' }
   /** The leader of `term` has appended the change to its log at `index`. */
   | {
@@ -54,7 +54,7 @@ type Stage =
       /** Whether the entry is known to be committed. The log may be compacted past it afterwards. */
       isCommitted: boolean;
     }
-  /** The leaving members get time to finish their running requests. */
+  /** The `leaving` members have been demoted to learners, and get time to finish their running requests. */
   | {
       readonly kind: 'draining';
       readonly index: LogIndex;
@@ -63,11 +63,14 @@ type Stage =
     };
 
 /**
- * A voter that is being removed is first demoted to a learner. The leader then waits at most `lagTicksMax` ticks before
- * it removes the member. Once the member has received its demotion, at most `drainTicks` of that wait remain, in which
- * the member can finish its running requests.
+ * A voter that is being removed is first demoted to a learner. Once the demotion is committed, the leader waits at
+ * most this many ticks before it removes the member.
  */
 const lagTicksMax = 10;
+/**
+ * Once every demoted member has received its demotion or is inactive, the leader cuts the rest of its wait to at most
+ * this many ticks. The demoted members can finish their running requests in that time.
+ */
 const drainTicks = 2;
 
 /** The part of the driver that is used here. */
@@ -85,8 +88,8 @@ type Running = {
 };
 
 /**
- * The membership changes of a leader: one requested change at a time, and the promotion of learners that have caught
- * up. The core may refuse each of them (Raft, section 6).
+ * Makes the membership changes of a leader: runs one requested change at a time, and promotes learners that have
+ * caught up. The Raft core may refuse to propose a change or a promotion (Raft, section 6).
  */
 export class MembershipChanges {
   readonly #proposalId: number;
@@ -103,11 +106,11 @@ export class MembershipChanges {
   }
 
   /**
-   * Makes all of the changes, or none. Throws `change-running` if another request is running. After a rejection with
-   * `not-leader` the changes are in no log, and can be requested again.
+   * Makes all of the changes, or none. Throws `change-running` if another request is running. A rejection with
+   * `not-leader` means that the changes have not taken effect and never will, so they can be requested again.
    *
-   * A removal may still be in progress after its caller has given up (see `#abandon`). A request that removes the same
-   * members takes that removal over. Any other request cancels it.
+   * A removal may still be in progress after its caller has given up (see `#abandon`). A new request that removes all
+   * of the members which that removal demotes continues the removal. Any other request cancels the removal.
    */
   begin(changes: readonly MembershipChange[], call: Call): Promise<MembershipOutcome> {
     if (this.#running?.isAbandoned === false) {
@@ -196,9 +199,12 @@ export class MembershipChanges {
   }
 
   /**
-   * Checks which voters are alive before a plan is proposed. Returns a view of the cluster in which a voter counts as
-   * active only if it has just answered a ping (`RollCall`), or null while answers are outstanding. If the plan does
-   * not change the voters, it cannot lose the quorum, and `recent` is returned without any ping.
+   * Checks which voters are alive before `plan` is proposed. `recent` is the view in which a member counts as active
+   * if it has sent a message within an election timeout. Returns:
+   *
+   * - `recent` itself, without any ping, if the plan does not change the voters. Such a plan cannot lose the quorum.
+   * - Null while the pings (`RollCall`) are still running.
+   * - Otherwise a view in which another voter counts as active only if it has just answered its ping.
    */
   #confirm(plan: ChangePlan, recent: MembershipView & ClusterView, driver: StepDriver): ClusterView | null {
     const { voters } = plan.configuration;
@@ -216,7 +222,9 @@ export class MembershipChanges {
     return { ...recent, isActive: (id) => id === self || (others.includes(id) && answered.includes(id)) };
   }
 
-  /** Returns null and rejects the request if the rules refuse it. */
+  /**
+   * Plans the requested changes. If `planChange` throws a ReplicaError, rejects the request with it and returns null.
+   */
   #plan({ changes }: Running, cluster: ClusterView): ChangePlan | null {
     try {
       return planChange(changes, cluster);
@@ -272,7 +280,7 @@ export class MembershipChanges {
     const input = { type: 'propose-configuration', id: this.#proposalId, configuration } as const;
     if (driver.isDelayed(input)) return null;
     const { events } = driver.step(input);
-    // A refusal leaves the configuration as it is.
+    // If the core refuses the proposal, it emits no `configuration-changed` event.
     return events.find((event) => event.type === 'configuration-changed')?.index ?? null;
   }
 
@@ -309,8 +317,8 @@ export class MembershipChanges {
   }
 
   /**
-   * Fails the request. A removal that has already demoted voters continues without its caller. If it were rolled back,
-   * a caller whose timeout is shorter than two commits would retry for ever.
+   * Rejects the request. A removal whose demotion of voters has already been proposed continues without its caller. A
+   * removal takes two commits, so if it were rolled back, a caller with a shorter timeout could never complete it.
    */
   #abandon(running: Running, error: ReplicaError): void {
     running.reject(error);
@@ -329,7 +337,10 @@ function leavingIn(stage: Stage): readonly MemberId[] {
   return stage.kind === 'proposed' || stage.kind === 'draining' ? stage.leaving : [];
 }
 
-/** The stage in which a request begins. A request resumes an abandoned removal if it removes the same members. */
+/**
+ * The stage in which a request begins. If the request removes every member that the `abandoned` removal demotes, it
+ * continues at the stage of that removal. Otherwise it begins at `waiting`.
+ */
 function firstStage(changes: readonly MembershipChange[], abandoned: Running | null): Stage {
   const leaving = abandoned === null ? [] : leavingIn(abandoned.stage);
   const isRemoved = (id: MemberId): boolean =>
@@ -339,7 +350,10 @@ function firstStage(changes: readonly MembershipChange[], abandoned: Running | n
     : { kind: 'waiting' };
 }
 
-/** Whether a new member takes over the URL of `member`. The old member then has no requests to drain. */
+/**
+ * Whether the plan gives one of the peer URLs of `member` to another member. `member` is then being replaced, and has
+ * no running requests to wait for.
+ */
 function isSucceeded(member: MemberId, before: ClusterView, { configuration }: ChangePlan): boolean {
   const urls = before.configuration.addresses.find(({ id }) => id === member)?.peerUrls ?? [];
   return configuration.addresses.some(
@@ -347,7 +361,10 @@ function isSucceeded(member: MemberId, before: ClusterView, { configuration }: C
   );
 }
 
-/** Why a proposed change cannot commit any more. Null if it still can, or has. */
+/**
+ * The error with which to reject a proposed change whose entry has been overwritten or has left the log. Null if the
+ * entry is still in this member's log, or if another leader may still commit it.
+ */
 function whyNotCommitted(
   { index, term }: Stage & { readonly kind: 'proposed' },
   { status, termAt }: MembershipView,
@@ -368,7 +385,10 @@ function whyNotCommitted(
   return new ReplicaError('not-leader', 'another leader took over before the change was committed');
 }
 
-/** Whether the leaving members know that they have no vote, and have had time to finish. */
+/**
+ * Whether the wait for the demoted members is over. As a side effect, cuts the rest of the wait to at most
+ * `drainTicks` once each of those members has received its demotion or is inactive.
+ */
 function isDrained(stage: Stage & { readonly kind: 'draining' }, view: MembershipView): boolean {
   const { index, leaving } = stage;
   const know = leaving.every((id) => {
@@ -381,7 +401,10 @@ function isDrained(stage: Stage & { readonly kind: 'draining' }, view: Membershi
   return stage.ticksLeft <= 0;
 }
 
-/** The error for a change without an answer: `code` if it certainly has no effect, or else `unknown-outcome`. */
+/**
+ * The error for a request that ends before its change is complete. It has the given `code` if nothing has been
+ * proposed yet, and `unknown-outcome` otherwise.
+ */
 function lost(running: Running, code: 'timed-out' | 'stopped', message: string): ReplicaError {
   // The outcome is also unknown for a removal that has only demoted its voters so far. This leader would complete the
   // removal, but a new leader would give them their votes back.

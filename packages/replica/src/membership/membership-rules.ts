@@ -3,7 +3,7 @@ import type { Configuration, MemberAddress, MemberId } from '@quorate/raft';
 import { ReplicaError } from '../replica-error.ts';
 import type { MembershipChange, MembershipLimits } from '../peers/membership-change.ts';
 
-/** The state of the cluster for checking a change. */
+/** What the leader knows about the cluster when it checks a membership change. */
 export type ClusterView = {
   /** The present configuration, which is committed and not joint. */
   readonly configuration: Configuration;
@@ -58,12 +58,14 @@ export function planChange(changes: readonly MembershipChange[], view: ClusterVi
 }
 
 /**
- * Plans the first step of a removal: demotes the `leaving` voters to learners. As learners they still learn the outcome
- * of their pending writes, but accept no new ones. Returns null if the remaining voters would lack a running quorum.
+ * Plans the first step of a removal: demotes the `leaving` voters to learners. As learners they still learn the
+ * outcome of their pending writes, but accept no new ones. Returns null if the remaining voters would lack a running
+ * quorum.
  *
- * The second step, the removal itself, exists only in this leader's memory. So the entry marks the demoted members as
- * `becomesVoter`: if this leader does not complete the removal, any leader promotes them again. This leader does not
- * promote them in between, because a leader promotes nobody while it runs a change.
+ * The second step is the removal itself. Only this leader's memory records that the second step is due, so a change
+ * of leader loses that step. The planned configuration therefore marks the demoted members with `becomesVoter`, which
+ * makes a leader promote them again if the removal is not completed. This leader does not promote them between the
+ * two steps, because a leader promotes nobody while it runs a change.
  */
 export function planDemotion(leaving: readonly MemberId[], view: ClusterView): ChangePlan | null {
   const draft = new Draft(view.configuration);
@@ -85,8 +87,8 @@ export function planDemotion(leaving: readonly MemberId[], view: ClusterView): C
 }
 
 /**
- * The promotion of a learner that was added as a voter and has caught up. Null if there is none that can be promoted
- * now.
+ * Plans the promotion of the first learner that is marked with `becomesVoter` and has caught up. Returns null if
+ * there is no such learner, or if `planChange` refuses its promotion.
  */
 export function duePromotion(view: ClusterView): ChangePlan | null {
   const due = view.configuration.addresses.find(
@@ -180,8 +182,9 @@ function checkUrls(draft: Draft, peerUrls: readonly string[], owner: MemberId | 
 }
 
 /**
- * Checks that a quorum of the new voters is running. A voter that is down may never return, so it does not count.
- * Removing such a voter is allowed, because that makes nothing worse.
+ * If `voters` differs from the present voters, throws a ReplicaError unless a majority of `voters` have started and
+ * are active. A voter that is down does not count towards that majority, because it may never return. Voters that the
+ * change removes need not be running.
  */
 function checkVoters({ configuration, isStarted, isActive }: ClusterView, voters: readonly MemberId[]): void {
   if (!changesVoters(configuration, voters)) {
@@ -206,7 +209,7 @@ function checkVoters({ configuration, isStarted, isActive }: ClusterView, voters
   }
 }
 
-/** A configuration during a change. */
+/** A mutable copy of a configuration, to which the changes of one request are applied. */
 class Draft {
   readonly voters: Set<MemberId>;
   readonly learners: Set<MemberId>;
@@ -245,7 +248,10 @@ class Draft {
     this.#byId.delete(id);
   }
 
-  /** No joint phase is needed if at most one vote changes, because the majorities before and after overlap. */
+  /**
+   * Builds the new configuration. It is joint if more than one member gains or loses its vote. With at most one such
+   * member, every old majority overlaps every new majority, so no joint phase is needed.
+   */
   finish(): Configuration {
     const voters = sorted(this.voters);
     const learners = sorted(this.learners);
@@ -253,7 +259,7 @@ class Draft {
     const isJoint = changed.size > 1;
     const byId = new Map(this.#byId);
     if (isJoint) {
-      // Members that vote until the end of the joint phase must be reachable until then.
+      // Keep the addresses of removed voters, because they still vote until the joint phase ends.
       const leaving = this.#before.addresses.filter(({ id }) => changed.has(id) && !byId.has(id));
       for (const address of leaving) {
         byId.set(address.id, address);

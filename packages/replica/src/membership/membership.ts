@@ -36,8 +36,8 @@ import { removedError } from './removed-error.ts';
 const promotionLagMaxEntries = 1000;
 
 /**
- * A member believes that it was removed only when a majority of its peers say so. Once this much time has passed since
- * the first such report, unreachable peers are left out when that majority is computed.
+ * A member believes reports of its own removal only if they come from a majority of its peers (see `turnedAway`).
+ * This long after the first report, unreachable peers no longer count when that majority is computed.
  */
 const silenceMs = 5_000;
 
@@ -53,13 +53,16 @@ export class Membership implements Feature {
   readonly #limits: MembershipLimits;
   /** The log index of the configuration with which this member joined its cluster. 0 if it is an initial member. */
   readonly #joinedAt: LogIndex;
-  /** The other members in that configuration, if known. */
+  /** The other members in the configuration at `#joinedAt`. Empty if they are not known. */
   readonly #joinedPeers: readonly Peer[];
   readonly #changes: MembershipChanges;
   /** The time of the last message from each peer. */
   readonly #heardMs = new Map<MemberId, MonotonicMs>();
   readonly #pauses: Pauses;
-  /** The peers that do not know this member, with the log index of their last configuration. */
+  /**
+   * The peers that have reported that their committed configuration lacks this member. Each value is the log index of
+   * that configuration.
+   */
   readonly #dismissals = new Map<MemberId, LogIndex>();
   #dismissedSinceMs: MonotonicMs | null = null;
   /** The last committed configuration that was passed to the transport. */
@@ -105,7 +108,8 @@ export class Membership implements Feature {
     if (status.role !== 'leader') {
       return null;
     }
-    // A peer in another state than `replicate` may be gone, and could not take over.
+    // Consider only peers in the state `replicate`. Any other peer is being probed or is being sent a snapshot, and
+    // may be down.
     const following = new Set(status.peers.filter(({ state }) => state === 'replicate').map(({ id }) => id));
     return chooseSuccessor(
       status,
@@ -115,13 +119,14 @@ export class Membership implements Feature {
   }
 
   /**
-   * Gives the transport the members of every configuration that is in force, or could be again if an uncommitted change
-   * is lost.
+   * Tells the transport which peers to connect to: the members of the last committed configuration and of all later
+   * ones. The latest configuration alone is not enough, because an uncommitted change may be lost.
    */
   updatePeers(): void {
     const { core, memberId } = this.#driver;
-    // A joining member connects to its peers itself. If it was removed in the meantime, the leader never connects to
-    // it, and it can learn of the removal only by asking.
+    // A member that has just joined may not have its peers in its log yet, so start with `#joinedPeers`. If the
+    // member has been removed since it joined, the leader never connects to it. The member then learns of the removal
+    // only by connecting to those peers.
     const peers = new Map(this.#isBehind ? this.#joinedPeers.map((peer) => [peer.id, peer]) : []);
     // If a member's address differs between configurations, the committed address wins. A leader that changes its own
     // address needs the responses at its old address until the change is committed.
@@ -137,8 +142,9 @@ export class Membership implements Feature {
   }
 
   /**
-   * Returns an error if the log shows that this member was removed: a committed configuration without the member
-   * follows those with it. Otherwise returns null. Removal is final, because member ids are never reused.
+   * Returns an error if the log shows that this member was removed, and otherwise null. The log shows a removal if
+   * the last committed configuration is newer than `#knownAt`, and neither that configuration nor a later one lists
+   * this member. Removal is final, because member ids are never reused.
    */
   removal(): ReplicaError | null {
     const { core } = this.#driver;
@@ -190,10 +196,14 @@ export class Membership implements Feature {
   }
 
   /**
-   * Called with a message that failed validation, to detect lost data. A heartbeat's commit index never exceeds what
-   * this member has acknowledged. So if it is beyond the log of a new data directory, the member has run before with
-   * other data, even if the cluster never recorded that start. The member has then forgotten its votes as well, and
-   * must stop.
+   * Called with a message that failed validation. Stops this member if the message shows that the member has lost
+   * data, which is so if both of these hold:
+   *
+   * - The data directory is new: the member has not yet announced its start to the cluster (`unpublished`).
+   * - The message is a heartbeat whose commit index is beyond the end of this member's log.
+   *
+   * A leader never sends a commit index beyond the entries that the receiver has acknowledged. So this member has run
+   * before with other data, even if the cluster never recorded that start, and has forgotten its votes as well.
    */
   refused(message: Message): void {
     const { core, options } = this.#driver;
@@ -224,7 +234,7 @@ export class Membership implements Feature {
     this.#changes.tick(nowMs, this.#driver.core.configuration);
   }
 
-  /** For `Replica.membership`. */
+  /** The name of the member `id`, for log and error messages. */
   nameOf(id: MemberId): string {
     return this.#driver.nameOf(id);
   }
@@ -270,8 +280,8 @@ export class Membership implements Feature {
   }
 
   /**
-   * Whether the member answers a ping within an election timeout. Members of every release do, unless they are
-   * stopping.
+   * Whether the member answers a ping within an election timeout. Every release supports pings. A member that is
+   * stopping does not answer.
    */
   async #answersNow(id: MemberId): Promise<boolean> {
     const { clock, electionTimeoutMs, logger, stopping } = this.#driver;
@@ -310,10 +320,12 @@ export class Membership implements Feature {
   }
 
   /**
-   * The log index at which this member is known to have belonged to the cluster: that of the first configuration in the
-   * log that lists it, or `#joinedAt` if that is higher. Ids are never reused, so a committed configuration without the
-   * member after this index proves a removal. The *last* configuration that lists the member would not do: it may be an
-   * uncommitted entry with a higher index than the removal.
+   * A log index at which this member is known to have belonged to the cluster. It is the higher of `#joinedAt` and
+   * the index of the first configuration in the log that lists this member.
+   *
+   * Ids are never reused, so a committed configuration that comes after this index and lacks the member proves a
+   * removal. The *last* configuration that lists the member could hide a removal: it may be an uncommitted entry with
+   * a higher index than the removal.
    */
   get #knownAt(): number {
     const { configurations } = this.#driver.core.state;
@@ -328,7 +340,7 @@ export class Membership implements Feature {
     return (this.#driver.core.committedConfiguration?.index ?? noIndex) < this.#joinedAt;
   }
 
-  /** The other members in the last committed configuration. */
+  /** The other members in the last committed configuration, or the ids of `#joinedPeers` while `#isBehind`. */
   #others(): readonly MemberId[] {
     const { core, memberId } = this.#driver;
     const settled =

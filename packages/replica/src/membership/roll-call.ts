@@ -4,14 +4,14 @@ import type { MemberId } from '@quorate/raft';
 export type AskMember = (id: MemberId) => Promise<boolean>;
 
 /**
- * The answers expire this many ticks after the last one arrived. A change that is still not proposed then needs a new
- * roll call.
+ * A roll call expires this many ticks after it has ended. A membership change that has not been proposed by then
+ * needs a new roll call.
  */
 const validTicks = 2;
 
 /**
- * Checks which members are alive right now. A recent message does not prove that, because its sender may have crashed
- * since.
+ * Pings members to find out which are alive right now. A recent message from a member does not prove that it is
+ * alive, because it may have crashed since.
  */
 export class RollCall {
   readonly #asked: readonly MemberId[];

@@ -1,8 +1,9 @@
 import type { MemberId, RaftStatus } from '@quorate/raft';
 
 /**
- * The member to which a leader transfers leadership: the active candidate with the longest log, because it is ready
- * soonest (dissertation, section 3.10). Among equals it is the one with the lowest id. Null if there is none.
+ * Chooses the member to which a leader transfers leadership. Only candidates that are active and are not being sent a
+ * snapshot qualify. Of those, the one with the most replicated entries (`match`) wins, because it is ready soonest
+ * (dissertation, section 3.10). The lowest id breaks a tie. Returns null if no candidate qualifies.
  */
 export function chooseSuccessor(
   { peers }: Pick<RaftStatus, 'peers'>,

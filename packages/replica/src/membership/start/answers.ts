@@ -12,7 +12,10 @@ import type { Peer } from '../../peers/peer-transport.ts';
 /** What a peer reports about its cluster. A peer without data reports the `clusterId` that it would bootstrap. */
 export type Description = {
   readonly clusterId: bigint;
-  /** The id of the member that answers. The URL at which it was reached may differ from its URL in the configuration. */
+  /**
+   * The id of the member that answers. It identifies that member in a configuration even if the member was reached at
+   * another URL than the configuration lists.
+   */
   readonly memberId?: MemberId;
   /** The peer's last committed configuration, or null if it has none yet. */
   readonly committed: LoggedConfiguration | null;
@@ -28,7 +31,12 @@ export type Description = {
    * restore at every member.
    */
   readonly restoredFrom?: readonly bigint[] | undefined;
-  /** The revision of the restored state before and after the restore raised it, if the peer knows them. */
+  /**
+   * Set if the cluster was restored, and the peer knows both revisions:
+   *
+   * - `sourceRevision`: the revision of the state in the backup.
+   * - `startRevision`: the revision to which the restore raised that state.
+   */
   readonly restoredRevisions?:
     | { readonly sourceRevision: number; readonly startRevision: number }
     | undefined;
@@ -41,17 +49,19 @@ export type Description = {
   readonly tokenHash?: bigint | undefined;
 };
 
-/**
- * A peer that did not describe its cluster. `rejectsCertificate` means that a member does run at the URL, but refused
- * to answer, because this process's certificate matches no member of that cluster.
- */
+/** A peer that did not describe its cluster. */
 export type NoAnswer = {
   readonly url: string;
   readonly problem: Wording;
+  /**
+   * Whether a member runs at the URL, but refused to answer because this process's certificate matches no member of
+   * its cluster.
+   */
   readonly rejectsCertificate: boolean;
 };
 export type Asked = NoAnswer | { readonly url: string; readonly description: Description };
 
+/** The answer of a peer that runs in a cluster, which means that it reports a committed configuration. */
 export type Running = Description & { readonly url: string; readonly committed: LoggedConfiguration };
 
 /** The answers of running members, sorted so that the latest configuration comes first. */
@@ -62,7 +72,10 @@ export function runningOf(asked: readonly Asked[]): readonly Running[] {
     .toSorted((left, right) => right.committed.index - left.committed.index);
 }
 
-/** The problem with each peer that could not be reached. A peer that rejects the certificate was reached. */
+/**
+ * The problem with each peer that could not be reached. Leaves out peers that reject this process's certificate,
+ * because those were reached.
+ */
 export function unreachableOf(asked: readonly Asked[]): readonly Wording[] {
   return asked.flatMap((each) => ('problem' in each && !each.rejectsCertificate ? [problemOf(each)] : []));
 }

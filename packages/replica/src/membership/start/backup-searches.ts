@@ -6,7 +6,10 @@ import type { BootstrapGuard } from './bootstrap-guard.ts';
 import type { BackupSource } from './own-backup.ts';
 import type { SearchFacts } from './start-facts.ts';
 
-/** A failed search is retried after this many times `roundMs`, the pause between two rounds of asking the peers. */
+/**
+ * A failed search is retried after `retryRounds * roundMs`. `roundMs` is the pause between two rounds of asking the
+ * peers.
+ */
 const retryRounds = 4;
 
 /** Searches the bucket and the folder for a backup in the background, until each has answered or the start ends. */
@@ -26,9 +29,9 @@ export class BackupSearches implements Disposable {
   }
 
   /**
-   * Starts the searches, and waits for their results for at most `roundMs`. The searches then continue in the
-   * background. After a longer wait, the answers that the peers gave before this call would be too stale to justify a
-   * bootstrap.
+   * Starts the searches, and waits for their results for at most `roundMs`. Unfinished searches continue in the
+   * background. The wait is short because the caller then decides whether to bootstrap, using answers that the peers
+   * gave before this call. Those answers must still be recent.
    */
   async begin(guard: BootstrapGuard | undefined): Promise<void> {
     this.#searches = [];

@@ -56,8 +56,8 @@ type Member = {
 };
 
 /**
- * The pause between background searches is a tenth of the member's uptime, within these limits. `troubled` is the
- * maximum after a search that failed or found a backup.
+ * The limits of the pause between background searches, which is otherwise a tenth of the member's uptime. `troubled`
+ * replaces `max` after a search that failed or found a backup.
  */
 const pauseMs = { min: 2_000, troubled: 30_000, max: 3_600_000 };
 const compare =
@@ -99,9 +99,11 @@ export class BootstrapGuard {
   }
 
   /**
-   * Called when the member bootstraps. `passed` has the backup searches that found nothing or timed out. They are
-   * remembered for the background search, and each timeout is logged. If `passed` is empty, nothing is remembered:
-   * where there is a bucket to search, the initial members that decided to bootstrap keep searching it.
+   * Called when the member bootstraps. `passed` has the backup searches that found nothing or timed out. Logs each
+   * timeout, and prepares the `BootstrapNote` that `watch` writes.
+   *
+   * If `passed` is empty, no note is prepared, and this member will not search the bucket in the background. If there
+   * is a bucket to search, the initial members that decided to bootstrap keep searching it.
    */
   bootstraps(passed: readonly SearchFacts[]): void {
     for (const { source, failure, silentMs } of passed.filter(({ answer }) => answer === null)) {
@@ -151,8 +153,8 @@ export class BootstrapGuard {
   #newNote(passed: readonly SearchFacts[]): BootstrapNote {
     const bucket = passed.find(({ option }) => option === 'backup-url');
     return {
-      // Date the bootstrap back to when the searches began. A backup that was written after that time is not from a
-      // cluster that this one has replaced.
+      // Date the bootstrap back to when the searches began. A backup that was written after that time then counts as
+      // the backup of some other running cluster, and not as data that this cluster has lost.
       bootstrappedMs: Math.floor(this.options.clock.wallMs() - (passed[0]?.elapsedMs ?? 0)),
       watchesBucket: bucket !== undefined,
       // A backup that is found later may raise the alarm only if both of these hold:
@@ -203,9 +205,9 @@ export class BootstrapGuard {
   }
 
   /**
-   * If the running cluster's id differs from the id that `initial-cluster` and the token yield, as after a restore,
-   * writes a record to the bucket that links the two. A wiped member can compute only the id from its options, and
-   * follows the record to find the backup.
+   * Writes a record to the bucket that links `bootstrapId`, the id derived from `initial-cluster` and the token, to
+   * the id of the running cluster. Does so only if the two ids differ, as they do after a restore. A wiped member can
+   * compute only `bootstrapId`, and follows the record to find the backup.
    */
   async #recordInitialMembers(member: Member): Promise<void> {
     const { bootstrapId, backup } = this.options;
@@ -255,8 +257,9 @@ export class BootstrapGuard {
       }
       const backup = earlier ?? latest;
       if (backup === null) continue;
-      // `hasDefaultRetention` is set only if the cluster version was raised before the first write. In such a cluster,
-      // every backup that contains writes carries the cluster's history id.
+      // `hasDefaultRetention` is used here only as a sign of how the cluster began: the flag is set only if the
+      // cluster version was raised before the first write. In such a cluster, every backup that contains writes
+      // carries the cluster's history id.
       const marksOwnBackups = member.store.times.hasDefaultRetention;
       const decision = decideLateBackup({
         note,

@@ -1,8 +1,8 @@
 import type { FileSystem } from '@quorate/storage';
 
 /**
- * What an initial member stores about its bootstrap. With it, the member can later recognize a backup of an earlier
- * timeline: data that the same cluster had before it was bootstrapped again, empty.
+ * What an initial member stores about its bootstrap, so that it can later recognize a backup of an earlier timeline.
+ * Such a backup holds data that the same cluster had before it was bootstrapped again with an empty store.
  */
 export type BootstrapNote = {
   readonly bootstrappedMs: number;
@@ -14,8 +14,8 @@ export type BootstrapNote = {
    */
   readonly raisesAlarm: boolean;
   /**
-   * Whether the bucket search timed out at the start, and no later search has shown that there is no earlier backup.
-   * False in a note that release 0.5.0 wrote.
+   * True if the search of the bucket timed out before the bootstrap. Becomes false when a later search finds no
+   * backup in the bucket that was written before the bootstrap. False in a note that release 0.5.0 wrote.
    */
   readonly awaitsBucket: boolean;
 };

@@ -12,7 +12,7 @@ import {
 } from './start-decisions.ts';
 import type { LateFacts, SearchFacts, StartDecision, StartFacts } from './start-facts.ts';
 
-// When an initial member may bootstrap its cluster.
+// The rules that decide whether an initial member may bootstrap its cluster.
 
 /** The log index of the configuration with which a cluster is bootstrapped. */
 export const bootstrapIndex = 1;
@@ -21,8 +21,8 @@ const slowSearchMs = 3_000;
 
 /**
  * The bootstrap rule for `initial-cluster-state` `auto`: bootstrap only if every other initial member answers, and
- * reports the same cluster id. `latestIndex` is the log index of the latest configuration that a peer has reported, or
- * 0.
+ * reports the same cluster id. `latestIndex` is the log index of the latest configuration that a peer has reported,
+ * or 0 if no peer has reported one.
  */
 export function bootstrapIfAllAgree(facts: StartFacts, latestIndex: number): StartDecision {
   const { ids, heardOf, asked } = facts;
@@ -38,22 +38,24 @@ export function bootstrapIfAllAgree(facts: StartFacts, latestIndex: number): Sta
     const states = peers.map(({ url, obstacle }) => obstacle ?? `${url} is ready`);
     return keepWaiting(advice`waiting for the initial members: ${joinAdvice(states, '; ')}`);
   }
-  // Prevent split brain: all initial members may be wiped, while a member that joined later still has the data. Such a
-  // member reveals itself by connecting with a newer configuration (`heardOf`) than any peer has reported.
+  // Prevent split brain: all initial members may be wiped, while a member that joined later still has the data. Such
+  // a member announces the log index of its configuration when it connects to this process (`heardOf`). Wait if that
+  // configuration is newer than both the bootstrap configuration and those in the peers' answers.
   if (heardOf > Math.max(bootstrapIndex, latestIndex)) {
     return keepWaiting(
       'a running member greets this one and has later data than the initial members, so no second cluster is bootstrapped: start them with their data, or recover the cluster from that member',
     );
   }
   if (!hasBegun(facts, runningOf(asked))) return bootstrapUnlessBackedUp(facts, hasListened(facts));
-  // Peers already run the cluster, and checked for a backup before they began. So this member does not check, and
-  // cancels its countdown to refusing with `backup-exists` (`refusedInRound`).
+  // Peers already run the cluster, and they searched for a backup before they bootstrapped. So this member needs no
+  // search. It also clears `refusedInRound`, which would otherwise make it refuse with `backup-exists` a few rounds
+  // later.
   return hasListened(facts) ? bootstrap(facts) : wait(null, { refusedInRound: null });
 }
 
 /**
- * Bootstraps a cluster that no member runs yet, unless it has a backup. An empty cluster beside its own backup would hide the loss
- * of the data, and would issue the same revisions and fencing tokens again.
+ * Decides to bootstrap a cluster that no member runs yet, unless a backup of that cluster exists. Starting empty
+ * despite a backup would hide the loss of the data, and would issue the same revisions and fencing tokens again.
  */
 export function bootstrapUnlessBackedUp(facts: StartFacts, hasWaitedForPeers: boolean): StartDecision {
   const { searches, asked, others, refusedInRound, round } = facts;
@@ -94,12 +96,15 @@ export function noClusterYet(facts: StartFacts): Wording {
 
 /**
  * Decides what to do when a running cluster finds a backup that is not of its own timeline (the data since its
- * bootstrap).
+ * bootstrap). The alarm stops the cluster, so it is raised only if all of these hold:
  *
- * The alarm stops the cluster. It is raised only if the backup would have prevented the bootstrap, and the search at
- * that time could have missed it: the bucket had not answered, or the backup is in a folder, which looks empty while it
- * is not mounted. Any other backup may belong to a second cluster with the same backup URL, and only makes `quorate
- * doctor` fail.
+ * - The backup was written before the bootstrap, and so would have prevented the bootstrap.
+ * - The search before the bootstrap could have missed the backup: the bucket had not answered, or the backup is in a
+ *   folder, which looks empty while it is not mounted.
+ * - The note allows the alarm (`raisesAlarm`).
+ * - The cluster can tell its own backups from others (`marksOwnBackups`).
+ *
+ * Any other backup may belong to a second cluster with the same backup URL, and only makes `quorate doctor` fail.
  */
 export function decideLateBackup(facts: LateFacts): 'raise-alarm' | 'fail-doctor' {
   const { note, backup, marksOwnBackups, isWrittenBeforeBootstrap } = facts;
@@ -119,7 +124,10 @@ function waitForSearch(
   return wait(elapsedMs >= slowSearchMs ? reason : null);
 }
 
-/** The answers of the peers that are listed or have connected, without those known only from a peer's configuration. */
+/**
+ * The answers of the peers that are in `initial-cluster` or have connected to this process. Leaves out members that
+ * were asked only because a peer's configuration lists them.
+ */
 function answersOfOthers({ asked, others }: StartFacts): readonly Asked[] {
   return asked.filter(({ url }) => others.includes(url));
 }

@@ -10,8 +10,8 @@ import type { FormerOwner, StartDecision, StartFacts } from './start-facts.ts';
 type Evidence = {
   readonly running: readonly Running[];
   /**
-   * The running peer that serves as the reference: the cluster ids of the other peers and of `formerOwner` must equal
-   * its cluster id. Error messages name its URL.
+   * The running peer to compare with: the other peers and `formerOwner` must have the same cluster id as this peer.
+   * Error messages name this peer's URL.
    */
   readonly latest: Running;
   /**
@@ -47,7 +47,8 @@ export function findConflict(
       advice`the unusable data in ${setting('data-dir')} is of another cluster than ${latest.url}: move it away to join that one`,
     );
   }
-  // The token is checked only for a newcomer. A member that has run in the cluster belongs to it, whatever its options say.
+  // Check the token only if the directory has no former owner. A member that has run in the cluster belongs to that
+  // cluster, whatever token its options have now.
   const outsider = running.find((each) => (each.tokenHash ?? tokenHash) !== tokenHash);
   if (tokenHash !== undefined && formerOwner === null && outsider !== undefined) {
     return refuse(
@@ -103,9 +104,10 @@ function findOtherTimeline(
 }
 
 /**
- * Returns a decision to refuse or to wait if the peers may lack the last committed entry of the unusable data. This
- * prevents data loss. Members that run on old copies of their directories keep their history id, but write different
- * entries, so the timeline forks into branches. The data here may hold writes that the peers' branch lacks.
+ * Returns a decision to refuse or to wait if the peers may lack the last committed entry of the unusable data, and
+ * otherwise null. Equal history ids do not prove that the peers have that entry. Members that are restarted on old
+ * copies of their directories keep their history id, but write different entries from there on: a second branch of
+ * the timeline. The unusable data may then hold the only copy of some writes.
  */
 function findOtherBranch(
   claims: readonly { readonly url: string; readonly history: HistoryClaim }[],

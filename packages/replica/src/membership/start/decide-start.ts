@@ -21,28 +21,34 @@ import type {
 } from './start-facts.ts';
 
 // Decides whether a starting process bootstraps a cluster, joins one, waits or refuses to start. The rules are pure
-// functions: `runStart` gathers their facts in rounds, and asks again after each wait. They prevent two failures
+// functions: `runStart` gathers their facts in rounds, and asks again after each wait. The rules prevent two failures
 // (docs/decisions/0024):
 //
 // - Split brain: empty members bootstrap a second cluster while the first one still has data.
-// - Amnesia: a member that has lost its data runs under its old id. It could vote twice in one term, or help to elect a
-//   leader that lacks an entry which the member had acknowledged.
+// - Amnesia: a member that has lost its data runs under its old id. It could vote twice in one term, or help to elect
+//   a leader that lacks an entry which the member had acknowledged.
 //
-// A wiped member has an empty directory, so only its peers can tell it from a new member. If they know that it has run:
+// "The state" in this file is the option `initial-cluster-state`. A member with a cluster secret always follows the
+// rules for `auto`, whatever that option says (see `effectiveState`).
 //
-// - With a cluster secret or the state `auto`, it asks the cluster to replace its old id, and joins as a learner with a
-//   new id. If it has no way to ask, it refuses to start with `already-started`.
-// - With the state `existing`, it refuses to start with `already-started`. An operator must remove it and add it again.
-// - With the state `new`, it refuses in the same way, unless it is an initial member. An initial member starts under
-//   its old id, and stops when it connects to a peer that knows that it has run.
+// A wiped member has an empty directory, so only its peers can tell it from a new member. If the peers know that the
+// member has run:
+//
+// - With a cluster secret or the state `auto`, it asks the cluster to replace its old id, and joins as a learner with
+//   a new id. If it has no way to ask (`canRequestAdmission`), it refuses to start with `already-started`.
+// - With no secret and the state `existing`, it refuses to start with `already-started`. An operator must remove it
+//   and add it again.
+// - With no secret and the state `new`, it refuses in the same way, unless it is an initial member. An initial member
+//   starts under its old id, and stops when it connects to a peer that knows that this id has run.
 //
 // If no peer answers, a wiped member cannot learn that it has run, and acts like a new member:
 //
-// - With a cluster secret or the state `auto`, it waits without a limit. Only if it knows of no other member at all can
-//   it bootstrap alone.
-// - With the state `existing`, it refuses to start with `cluster-unreachable` after `roundsMax` rounds.
-// - With the state `new`, it bootstraps after `gatherMs` with the id derived from `initial-cluster`, unless it finds a
-//   backup of its cluster. It stops later, when it connects to a peer that knows that this id has run.
+// - With a cluster secret or the state `auto`, it waits without a limit. It can bootstrap alone only if it knows of
+//   no other member at all.
+// - With no secret and the state `existing`, it refuses to start with `cluster-unreachable` after `roundsMax` rounds.
+// - With no secret and the state `new`, it bootstraps after `gatherMs` with the id derived from `initial-cluster`,
+//   unless it finds a backup of its cluster. It stops later, when it connects to a peer that knows that this id has
+//   run.
 
 export const defaultStartLimits: StartLimits = {
   answerTimeoutMs: 2_000,
@@ -53,7 +59,10 @@ export const defaultStartLimits: StartLimits = {
   backupTimeoutMs: 20_000,
 };
 
-/** Decides the next step of a process that cannot simply open its data directory. */
+/**
+ * Decides the next step of a process whose data directory is empty, is unusable, or holds a cluster of one although
+ * `initial-cluster` now lists peers.
+ */
 export function decideStart(facts: StartFacts): StartDecision {
   const { directory } = facts;
   if (directory.kind === 'lone') return decideAfterRunningAlone(facts);
@@ -104,8 +113,9 @@ function decideAfterRunningAlone({ asked }: StartFacts): StartDecision {
 }
 
 /**
- * The directory is damaged or rolled back, or its owner was removed. The process never bootstraps, because the data proves that a
- * cluster exists. It asks that cluster for a new id. `formerOwner` is null if the identity file is damaged too.
+ * The directory is damaged or rolled back, or the member that owned it was removed. The process never bootstraps,
+ * because the data proves that a cluster exists. The process asks that cluster for a new id instead. `formerOwner` is
+ * null if the identity file is damaged too.
  */
 function decideWithUnusableData(facts: StartFacts, formerOwner: FormerOwner | null): StartDecision {
   const { asked, others, peerUrl } = facts;
@@ -121,8 +131,8 @@ function decideWithUnusableData(facts: StartFacts, formerOwner: FormerOwner | nu
   if (latest === undefined)
     return isCertificateRejected(asked) ? requestAdmission(facts, running, null) : wait(noClusterYet(facts));
 
-  // Check that the peers have the same cluster and timeline as the old data. Joining quarantines or deletes that data,
-  // and if they do not, it may be the last copy.
+  // Joining quarantines or deletes the old data, so first check that the peers have the same cluster and timeline as
+  // that data. If the peers have another cluster or timeline, this directory may hold the last copy.
   const conflict = findConflict(facts, { latest, running, formerOwner }, wait);
   if (conflict !== null) return conflict;
 
@@ -142,8 +152,8 @@ function decideWithUnusableData(facts: StartFacts, formerOwner: FormerOwner | nu
   }
   if (own === null) return requestAdmission(facts, running, null);
 
-  // Prevent amnesia: do not take over the id that the cluster lists at this URL (`own`) if it is the former owner's, or
-  // if any process may have run under it. Ask the cluster to replace that id with a new one.
+  // Prevent amnesia: do not take over the id that the cluster lists at this URL (`own`) if that id is the former
+  // owner's, or if any process may have run under it. Ask the cluster to replace that id with a new one.
   if (formerEntry !== undefined || mayHaveRun(own, running) || isAdmissionOfOtherProcess(own, facts))
     return requestAdmission(facts, running, own);
   return joinIfConfirmed(facts, { own, latest, running }, wait);
@@ -169,14 +179,16 @@ function decideNew(facts: StartFacts): StartDecision {
     clusterId === ids.clusterId && committed.configuration.addresses.some(({ id }) => id === ids.memberId);
   if (hasBegun(facts, running.filter(isOwnCluster))) return bootstrap(facts);
 
-  // Prevent split brain: never bootstrap beside another cluster. The empty listed peers could be a quorum of a second one.
+  // Prevent split brain: do not bootstrap while a peer runs another cluster. This process and the empty peers in
+  // `initial-cluster` could form the quorum of a second cluster.
   const foreign = running.filter(
     (each) => !isOwnCluster(each) && !isMisconfiguredInitialMember(each, peerUrl),
   );
   const [latest] = foreign;
   if (latest !== undefined) return decideNewBesideCluster(facts, latest, foreign);
 
-  // A peer can also belong to another cluster without reporting a configuration.
+  // A peer that reports no configuration may still belong to another cluster. The signs are that it rejects this
+  // process's certificate, or that it has unread data (`isIncomplete`) under another cluster id.
   for (const each of asked) {
     if ('problem' in each) {
       if (!each.rejectsCertificate) continue;
@@ -285,8 +297,9 @@ function decideAuto(facts: StartFacts): StartDecision {
 
   const restored = findRestoredIdentity(facts, running, initialIds);
   if (restored?.obstacles.length === 0) return { kind: 'join', joined: restored.joined };
-  // Some peers have not confirmed that the restored id is unused. Wait for them only if no member has run yet. A
-  // restored cluster that already runs can admit this process under a new id instead.
+  // The restored cluster has reserved an id for this process, but some peers have not confirmed that the id is
+  // unused. Wait for those peers only if no member of the restored cluster has run yet. Otherwise that cluster can
+  // admit this process under a new id.
   if (restored !== null && !hasAnyMemberRun(running))
     return keepWaiting(restoredClusterIsIncomplete(restored));
 
@@ -323,17 +336,20 @@ function isKnownToHaveRun({ address }: OwnEntry, running: readonly Running[]): b
 }
 
 /**
- * Whether some process may have run under this id. Every voter counts, even if no peer has recorded its start, because
- * it may have voted. That does not block new members, which are always added as learners.
+ * Whether some process may have run under the id of `own`. True for every voter, even if no peer has recorded its
+ * start, because it may have voted. This test does not keep new members from joining, because they are always added
+ * as learners.
  */
 function mayHaveRun(own: OwnEntry, running: readonly Running[]): boolean {
   return own.isVoter || isKnownToHaveRun(own, running);
 }
 
 /**
- * Whether the id at this URL may have been admitted for an earlier process. Every admission request gives the member a
- * name, so that is assumed if the member has a name, and its id is not the one that this process was granted
- * (`admittedAs`). The earlier process may have acknowledged entries before the cluster recorded its start.
+ * Whether the id at this URL may have been granted to an earlier process. Such a process may have acknowledged
+ * entries before the cluster recorded its start. True if both of these hold:
+ *
+ * - The cluster lists the member with a name. Every admission request sets a name.
+ * - The id is not the one that this process was granted (`admittedAs`).
  */
 function isAdmissionOfOtherProcess({ address }: OwnEntry, { admittedAs }: StartFacts): boolean {
   return address.name !== '' && address.id !== admittedAs;

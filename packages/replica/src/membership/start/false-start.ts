@@ -12,15 +12,18 @@ export type FalseStartFacts = Pick<StartSettings, 'state' | 'peerUrl'> & {
 };
 
 /**
- * Whether the data directory is left over from a false start, and may be deleted.
+ * Whether the data directory is left over from a false start, and may be deleted. A false start goes like this:
  *
- * A wiped initial member with the state `new` creates a directory under its old id before its peers stop it. The operator
- * then removes the member, adds it again and starts it with the state `existing`, and that directory is in the way.
- * Deleting any other directory could lose data, so the answer is false in every doubtful case, as when no peer answers.
+ * 1. A wiped initial member with the state `new` creates a directory under its old id.
+ * 2. The member stops, because a peer reports that this id has run before.
+ * 3. The operator removes the member, adds it again, and starts it with the state `existing`.
+ *
+ * The directory from step 1 would now keep the member from joining under its new id. Deleting any other directory
+ * could lose data, so the answer is false in every doubtful case, as when no peer answers.
  */
 export function isFalseStart(facts: FalseStartFacts): boolean {
-  // A member clears `unpublished` once it has announced its start to the cluster. It has then really run with this
-  // directory, so the start was not a false one.
+  // A member clears `unpublished` once it has announced its start to the cluster. So a directory without that flag
+  // belongs to a member that has really run, and is not from a false start.
   if (facts.state !== 'existing' || facts.identity.unpublished !== true) return false;
   return facts.asked.some(
     (each) =>

@@ -5,7 +5,8 @@ import { bootstrapIndex } from './bootstrap-rules.ts';
 import { refuse, stillReading, type Wait } from './start-decisions.ts';
 import type { Ids, Joined, StartDecision, StartFacts } from './start-facts.ts';
 
-// When a process without usable data may take an id that a cluster's configuration has for its peer URL.
+// The rules that decide whether a process without usable data may join under the id that a cluster's configuration
+// lists at the process's peer URL.
 
 /**
  * Joins under the id of `own`, the learner that the cluster lists at this process's URL. Waits until a majority of the
@@ -25,7 +26,8 @@ export function joinIfConfirmed(
     const reason = advice`the member at this URL was added as ${addedAs}, and this is ${name}: start it with ${flags({ name: addedAs })}`;
     return refuse('not-added', reason);
   }
-  // Prevent amnesia: a single peer may lag behind, and not know that this member has run, voted and then lost its data.
+  // Prevent amnesia by requiring a majority of the voters. A single peer may lag behind, and not know that this
+  // member has run, voted and then lost its data.
   const { voters, addresses } = latest.committed.configuration;
   const confirms = ({ id: voter, peerUrls }: MemberAddress): boolean => {
     const answer = running.find(({ url, memberId }) => memberId === voter || hasUrl(peerUrls, url));
@@ -49,12 +51,12 @@ type RestoredIdentity = {
 
 /**
  * Finds the id that a cluster restored from a backup has reserved for this process as an initial member. Returns null
- * if there is none, or if it may have been used.
+ * if there is no such id, or if some process may have run under it.
  *
- * Such a member needs no restore of its own: it starts under that id with an empty log, and fetches the state from the
- * leader. That is as safe as bootstrapping, provided that the caller waits for the peers that a bootstrap would wait
- * for (see `obstacles`). `initialIds` are the ids derived from `initial-cluster`, or null if the process may not
- * bootstrap.
+ * Such a member needs no restore of its own: it starts under that id with an empty log, and fetches the state from
+ * the leader. That start is as safe as a bootstrap if the caller waits until `obstacles` in the result is empty.
+ *
+ * `initialIds` are the ids derived from `initial-cluster`, or null if the process may not bootstrap.
  */
 export function findRestoredIdentity(
   { name, peerUrl, asked }: StartFacts,
@@ -66,11 +68,13 @@ export function findRestoredIdentity(
   const own = findOwn(peer, peerUrl);
   if (own?.address.name !== name) return null;
 
-  // Prevent amnesia (running under an id whose votes and entries were lost): every running peer must list the id at
-  // this URL, and must not know it to have run. The id must also be an initial member's, and either side of the `||`
-  // shows that: it is the id derived from `initial-cluster`, or the peer still has the bootstrap configuration. The
-  // index test alone would be too strict, because a configuration that was loaded from a snapshot has the snapshot's
-  // index, even if the members never changed.
+  // Prevent amnesia (running under an id whose votes and entries were lost). All of these must hold for every running
+  // peer:
+  // - The peer does not know the id to have run.
+  // - The peer lists the id at this process's URL.
+  // - The id is an initial member's: either it is derived from `initial-cluster`, or the peer still has the bootstrap
+  //   configuration (`bootstrapIndex`). Testing only the index would be too strict. A configuration that was loaded
+  //   from a snapshot has the snapshot's index, even if the members never changed.
   const { id } = own.address;
   const isUnusedInitialMemberFor = (each: Running): boolean =>
     !each.started.includes(id) &&

@@ -29,11 +29,11 @@ export type OwnBackup = {
   readonly clusterId: bigint;
   /** A lower bound for the latest revision in the backup. */
   readonly revision: number;
-  /** Whether the source also has unrelated clusters, so that a restore must name this one. */
+  /** Whether the source also has backups of unrelated clusters, so that a restore must name `clusterId`. */
   readonly isShared: boolean;
 };
 
-/** A bucket or a folder. */
+/** A bucket or a folder that is searched for backups. */
 export type BackupSource = {
   readonly option: 'backup-url' | 'backup-dir';
   /** The URL or path, without credentials. */
@@ -46,7 +46,7 @@ export function isFolder({ source }: { readonly source: string }): boolean {
   return !/^(?!file:)\w{2,}:\/\//i.test(source);
 }
 
-/** Such as `s3://backups has a backup of cluster c1 with revision 7 or later`. */
+/** Describes a backup for a message, such as `s3://backups has a backup of cluster c1 with revision 7 or later`. */
 export function describeBackup({ kind, source, clusterId, revision }: OwnBackup): string {
   const cluster = `cluster ${clusterId.toString(16)}`;
   return kind === 'url'
@@ -58,8 +58,10 @@ export function describeBackup({ kind, source, clusterId, revision }: OwnBackup)
 export const emptyRevision = 1;
 
 /**
- * Whether a snapshot has the initial members' cluster id, or lists one of them as a member. A member id is derived from
- * the name, the peer URL and the token, so it survives a restore, a recovery and changes to the rest of the list.
+ * Whether a snapshot has the initial members' cluster id, or lists one of the initial members. The second test works
+ * even if the cluster id differs, because a member id is derived only from the member's name, its peer URL and the
+ * token. So a member id stays the same after a restore, a recovery, or a change to other entries of
+ * `initial-cluster`.
  */
 export function isOfInitialMembers(
   { clusterId, description }: SnapshotHeader,

@@ -13,20 +13,21 @@ import type { StartDecision, StartFacts, StartMemory, StartOutcome, StartSetting
 /** The network of a process that does not run a member yet. */
 export interface StartPeers {
   readonly port: {
-    /** The id with which this process answers. */
-    readonly id: MemberId;
     /**
-     * The peer URLs of running members that have connected to this process. `heardOf` is their highest configuration
-     * index.
+     * A random id that this process puts in its answers to inquiries, so that it can be told from other processes.
      */
+    readonly id: MemberId;
+    /** The peer URLs of running members that have connected to this process and hold the cluster secret. */
     readonly greeters: ReadonlySet<string>;
+    /** The highest configuration index that a running member has announced when it connected. 0 if none has. */
     readonly heardOf: number;
   };
   /** Asks a peer to describe its cluster. Resolves within a timeout, and never rejects. */
   ask(url: string): Promise<Asked>;
   /**
-   * Asks the cluster to add this process, through the running member at `url` if there is one. Resolves with the new
-   * member id, or with null if that is not known. Rejects if the request fails.
+   * Asks the cluster to add this process. `url` is the peer URL of a running member to ask, or undefined if no
+   * running member has answered. Resolves with the new member id, or with null if the request succeeded without
+   * reporting the id. Rejects if the request fails.
    */
   requestAdmission(url: string | undefined, admission: Admission): Promise<MemberId | null>;
 }
@@ -101,8 +102,8 @@ export async function runStart(settings: StartSettings, host: StartHost): Promis
 }
 
 /**
- * Asks the known peers, and then the members in their latest configuration, because `initial-cluster` may be years out
- * of date.
+ * Asks the peers that are in `initial-cluster` or have connected to this process. Then asks any further members in
+ * the latest configuration that those peers report, because `initial-cluster` may be years out of date.
  */
 async function askAround(
   known: StartSettings & StartMemory,
@@ -145,9 +146,12 @@ async function requestAdmission(
   return id;
 }
 
-/** Returns a function that says why the start waits, without flooding the log. */
+/**
+ * Returns a function that reports why the start waits. The function passes every reason to `onWaiting`, but logs each
+ * distinct reason only once in an interval of `reportEveryMs`.
+ */
 function reporter({ clock, logger, onWaiting, signal }: StartHost): (reason: Wording) => void {
-  /** All reasons logged in this interval. Remembering only the last would not do: reasons can alternate between rounds. */
+  /** All reasons logged since `sinceMs`. A set is needed, because reasons can alternate between rounds. */
   const reported = new Set<string>();
   let sinceMs = clock.monotonicMs();
   return (reason) => {

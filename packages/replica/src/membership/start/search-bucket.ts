@@ -27,16 +27,18 @@ import { emptyRevision, isOfInitialMembers, type OwnBackup, type BackupQuery } f
 type Source = { readonly bucket: Bucket; readonly sealer: Sealer };
 
 /**
- * The most segments that a search lists, so that the listing takes one request to S3. A backup chain (snapshots and the
- * log segments that follow them) may have twenty times as many segments after its newest snapshot.
+ * The most log segments that a search lists in one backup chain (snapshots and the log segments that follow them). S3
+ * returns this many in one request. A chain may have twenty times as many segments after its newest snapshot, so the
+ * revision that a search finds is only a lower bound.
  */
 const segmentsMax = 1_000;
 /** How many clusters are examined concurrently. */
 const clustersAtOnce = 8;
 
 /**
- * Looks for a backup of the initial members' cluster, or of one that was restored or recovered from it (FORMAT.md of the backup,
- * "Bootstrap records"). It never lists a whole chain, which takes seconds. Rejects with a BucketError.
+ * Searches the bucket for a backup of the initial members' cluster, or of a cluster that was restored or recovered
+ * from that cluster (FORMAT.md of the backup, "Bootstrap records"). Lists at most `segmentsMax` segments of a backup
+ * chain, because listing a whole chain takes seconds. Rejects with a BucketError.
  */
 export async function searchBucket(source: Source, search: BackupQuery): Promise<OwnBackup | null> {
   const scan = new BucketScan(source, search);
@@ -110,8 +112,9 @@ class BucketScan {
       const segments = await this.list(prefix, parseObjectName, { after, max: segmentsMax });
       const { revision = emptyRevision } = this.#newestOf(segments) ?? snapshot ?? {};
       if (revision <= emptyRevision) continue;
-      // If the searching cluster is running, it may have uploaded these writes itself during this search. It marks a
-      // chain as its own before it uploads a write, so list the chains again: its own chain is then left out.
+      // If the searching cluster is running, it may have uploaded these writes itself during this search. A cluster
+      // marks a chain as its own before it uploads a write to that chain, and `#chainsOf` leaves out the chains with
+      // the searching cluster's mark. So list the chains again, and count this chain only if it is still listed.
       const stillCounts =
         this.#search.running === undefined ||
         (await this.#chainsOf(clusterId)).some((each) => each.chain === chain.chain);

@@ -4,7 +4,10 @@ import type { RefusalCode, SearchFacts, StartDecision, StartFacts, StartMemory }
 
 // The ways in which a start refuses or waits. Each case of `decideStart` chooses how long it may wait.
 
-/** Decides to wait for a reason, or refuses the start if the limit of this kind of wait is reached. */
+/**
+ * Returns a decision to wait, with `reason` for the log. Returns a refusal instead once the start has waited too
+ * long.
+ */
 export type Wait = (reason: Wording) => StartDecision;
 
 /**
@@ -17,16 +20,19 @@ export function refuse(code: RefusalCode, reason: Wording): StartDecision {
   return { kind: 'refuse', code, reason };
 }
 
-/** Waits without a limit. A short wait that is part of a normal start has no reason, and is not logged. */
+/**
+ * Returns a decision to wait, which never times out. `reason` is null for a short wait that is part of a normal
+ * start. Such a wait is not logged.
+ */
 export function wait(reason: Wording | null, remember: Partial<StartMemory> = {}): StartDecision {
   return { kind: 'wait', reason, remember };
 }
 
 /**
- * Returns the wait function for a member that might bootstrap. Such a member waits without a limit, with one exception.
- * Once it has seen that all initial members are empty although a backup exists (`refusedInRound`), it refuses to start
- * `refusalRounds` later, whatever it is waiting for by then. Peers that refused earlier have stopped, and would never
- * answer.
+ * Returns the wait function for a member that might bootstrap. Such a member waits without a limit, with one
+ * exception. `refusedInRound` is the round in which the member saw that all initial members are empty although a
+ * backup exists. `refusalRounds` rounds later the member refuses with `backup-exists`, whatever it is waiting for by
+ * then. Otherwise it could wait for ever for peers that have already refused and stopped.
  */
 export function waitToBootstrap(
   facts: StartFacts,
@@ -42,7 +48,10 @@ export function waitToBootstrap(
   };
 }
 
-/** The wait of a member that can only join, and cannot request admission. It times out after `roundsMax` rounds. */
+/**
+ * Returns the wait function for a member that can only join, and does not request admission. From round `roundsMax`
+ * on, the function refuses with `cluster-unreachable`.
+ */
 export function waitToJoin(facts: StartFacts, remember: Partial<StartMemory> = {}): Wait {
   return (reason) => {
     if (facts.round >= facts.limits.roundsMax) {
@@ -51,7 +60,8 @@ export function waitToJoin(facts: StartFacts, remember: Partial<StartMemory> = {
         advice`no member of the cluster answers, or too few: ${reason}; check the URLs in ${setting('initial-cluster')}, and that the members run`,
       );
     }
-    // A member with the state `new` may have found its backup before it noticed the cluster.
+    // A member with the state `new` may have found a backup of its cluster before it found a running peer. In that
+    // case `waitToBootstrap` adds the backup to the reason, or refuses with `backup-exists`.
     if (backupRefusal(facts) !== null) return waitToBootstrap(facts, remember)(reason);
     return wait(advice`cannot join yet, will keep trying: ${reason}`, remember);
   };
@@ -82,7 +92,9 @@ export function isPending(
   );
 }
 
-/** Whether running members that are not listed have had time to connect to this process. */
+/**
+ * Whether running members that are not in `initial-cluster` have had time (`listenMs`) to connect to this process.
+ */
 export function hasListened({ listenedMs, limits }: StartFacts): boolean {
   return listenedMs >= limits.listenMs;
 }

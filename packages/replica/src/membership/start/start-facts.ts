@@ -33,7 +33,10 @@ export type StartSettings = {
   readonly waitsForBackup: boolean;
   readonly directory:
     | { readonly kind: 'empty' }
-    /** `owner` is null if the identity is damaged too. */
+    /**
+     * Data with which the member cannot run. `owner` is the member that wrote the data, or null if the identity file
+     * is damaged.
+     */
     | { readonly kind: 'unusable'; readonly owner: FormerOwner | null }
     /** The data of a single-member cluster, although `initial-cluster` now lists other members. */
     | { readonly kind: 'lone' };
@@ -79,8 +82,12 @@ export type SearchFacts = {
   readonly source: string;
   /** Null until the search has ended. */
   readonly answer: 'no-backup' | (OwnBackup & { readonly restoreStep: Wording }) | null;
-  /** The latest failure, and the time between the first failure and the latest. */
+  /**
+   * The reason for the latest failure, and the time from the first failure to the latest (`forMs`). Null if the
+   * search has not failed.
+   */
   readonly failure: { readonly reason: Wording; readonly forMs: number } | null;
+  /** The time since the source last responded, or since the search began if the source has not responded yet. */
   readonly silentMs: number;
   readonly elapsedMs: number;
 };
@@ -89,7 +96,10 @@ export type StartFacts = StartSettings &
   StartMemory & {
     /** The peer URLs of the other listed members, and of running members that have connected to this process. */
     readonly others: readonly string[];
-    /** The answers from `others`, and from further members in the latest configuration that those have reported. */
+    /**
+     * The answers from `others`, and from any further members in the latest configuration that `others` have
+     * reported.
+     */
     readonly asked: readonly Asked[];
     /** The answer from this member's own peer URL. Null if this process answered itself, or if the URL was not asked. */
     readonly atOwnUrl: Asked | null;
@@ -99,15 +109,13 @@ export type StartFacts = StartSettings &
     readonly searches: readonly SearchFacts[] | null;
     /** The number of this round, starting at 1. */
     readonly round: number;
-    /**
-     * The time from the start of `runStart` until this round began to ask the peers. `elapsedMs` counts from the same
-     * start until now.
-     */
+    /** The time from the start of `runStart` until this round began to ask the peers. */
     readonly listenedMs: number;
+    /** The time from the start of `runStart` until now. */
     readonly elapsedMs: number;
   };
 
-/** What a cluster has found in its backups since its bootstrap. */
+/** The facts about a backup that was found only after the cluster was bootstrapped. See `decideLateBackup`. */
 export type LateFacts = {
   readonly note: BootstrapNote;
   /**
@@ -123,8 +131,9 @@ export type LateFacts = {
 export type Joined = {
   readonly clusterId: bigint;
   readonly memberId: MemberId;
+  /** The log index of the configuration with which this member joins. */
   readonly joinedAt: LogIndex;
-  /** The other members in the configuration at that index. */
+  /** The other members in the configuration at `joinedAt`. */
   readonly joinedPeers: readonly Peer[];
 } & Pick<Identity, 'restoredFrom' | 'origin' | 'unpublished' | 'history' | 'tokenHash'>;
 
@@ -138,7 +147,7 @@ export type RefusalCode =
   | 'runs-alone'
   | 'unusable-data';
 
-/** A decision that ends the start's loop. */
+/** A decision that ends the rounds of `runStart`. */
 export type StartOutcome =
   | { readonly kind: 'open' }
   /** `passed` has the backup searches that found nothing or timed out. */

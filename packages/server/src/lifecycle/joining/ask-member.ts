@@ -12,7 +12,7 @@ export type AskOptions = {
   readonly signal: AbortSignal | undefined;
 };
 
-/** Asks the member at a peer URL for its cluster. */
+/** Asks the member at a peer URL to describe its cluster. If the inquiry fails, resolves with the problem. */
 export async function ask(
   url: string,
   { links, clock, signal }: Omit<AskOptions, 'logger'>,

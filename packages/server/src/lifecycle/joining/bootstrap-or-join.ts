@@ -25,9 +25,9 @@ import { type SecretUse, showsSecret } from './shows-secret.ts';
 /** Hooks for a program whose member joins a cluster automatically. */
 export type JoiningHooks = {
   /**
-   * Lets a member without a cluster secret get itself added. The hook must remove the member `replaces`, if that is not
-   * null, and add a member at `peerUrl`. It is called again until the member can join. Without the hook or a secret, a
-   * member that needs to be added fails to start.
+   * Lets a member without a cluster secret get itself added. The hook must remove the member `replaces`, if
+   * `replaces` is not null, and add a member at `peerUrl`. The hook is called repeatedly until the member can join. A
+   * member that needs to be added, and has neither this hook nor a secret, fails to start.
    */
   readonly admit?: ((peerUrl: string, replaces: bigint | null) => Promise<void>) | undefined;
   /** Called with the reason whenever a member without usable data has to wait for its peers. */
@@ -79,8 +79,8 @@ export async function bootstrapOrJoin(options: BootstrapOrJoinOptions): Promise<
 }
 
 /**
- * Runs `runStart` over the real network, and meanwhile answers peers' inquiries with `clusterId`. Rejects with
- * `start-cancelled`.
+ * Runs `runStart` over the real network. Meanwhile answers the inquiries of peers, and reports `clusterId` to them as
+ * this process's cluster id. Rejects with `start-cancelled` if the signal is aborted.
  */
 export async function startOverNetwork(
   directory: StartSettings['directory'],

@@ -4,8 +4,9 @@ import { withOrigins } from '../../configuration/origins.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 
 /**
- * Compares a member's options with the configuration in its log, which is authoritative. Returns a warning with advice
- * for each difference. After its first start, a member ignores the `initial-...` options.
+ * Compares a member's `initial-...` options with the cluster configuration in its log (`logged`), and returns a
+ * warning with advice for each difference. The log is authoritative: after its first start, a member ignores those
+ * options.
  */
 export function compareWithLog(
   configuration: Pick<
@@ -16,7 +17,7 @@ export function compareWithLog(
   logged: Configuration,
 ): readonly Wording[] {
   const own = logged.addresses.find(({ id }) => id === self);
-  // A joining member does not know the cluster yet.
+  // A member that has just joined does not have its own address in its log yet, so there is nothing to compare.
   if (own === undefined) return [];
   const warnings: Wording[] = [];
   const id = self.toString(16);

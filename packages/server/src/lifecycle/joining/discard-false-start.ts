@@ -35,7 +35,9 @@ export async function discardFalseStart(options: FalseStartOptions): Promise<voi
   logger.info({}, `joining as a new member: deleted what a refused start had written to ${dataDir}`);
 }
 
-/** Whether the log may have more than its first entry, which names the initial members. */
+/**
+ * Whether the log is damaged, or has an entry after the first one. The first entry only names the initial members.
+ */
 async function hasEntriesOfLeader(fileSystem: FileSystem, dataDir: string): Promise<boolean> {
   for await (const { type, index } of inspectLog({ fileSystem, directory: `${dataDir}/log` })) {
     if (type === 'damage' || (index ?? 0) > 1) return true;

@@ -3,12 +3,16 @@ import type { Identity } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 
 /**
- * Returns a member's identity. An existing data directory stores it (`found`). For a new directory, `join` returns the
- * identity if the member joins a cluster. If `join` returns null, the member bootstraps, and the identity comes from
- * the configuration.
+ * Returns the identity under which a member starts. `found` is the identity in the data directory, or null if the
+ * directory is new. `join` is called only for a new directory. The result is:
  *
- * If the directory belongs to another member, this returns the identity from the configuration, and the caller detects
- * the mismatch. Membership changes since the directory was created do not matter, because the log has them.
+ * - For a new directory, if the member joins a cluster: the identity with which `join` resolves.
+ * - For a new directory, if the member bootstraps (`join` resolves with null): the identity from `configuration`.
+ * - For this member's own directory: `found`.
+ * - For a directory with another name, or an initial member's directory with another token: the identity from
+ *   `configuration`. The mismatch is then detected when the directory is opened.
+ *
+ * Membership changes since the directory was created do not affect the result, because they are stored in the log.
  */
 export async function memberIdentity(
   configuration: ServerConfiguration,

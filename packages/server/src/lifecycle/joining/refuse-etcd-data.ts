@@ -3,8 +3,9 @@ import { advice, carryAdvice, setting } from '@quorate/protocol/internal';
 import { type FileSystem, StorageError } from '@quorate/storage';
 
 /**
- * Rejects with `not-empty` if the directory has data of etcd. A member accepts etcd's flags, and would otherwise serve
- * an empty store to clients that expect etcd's data.
+ * Rejects with `not-empty` if the directory has data of etcd. A member accepts etcd's flags, so it can easily be
+ * started on etcd's data directory. Without this check it would serve an empty store to clients that expect etcd's
+ * data.
  */
 export async function refuseEtcdData(fileSystem: FileSystem, dataDir: string): Promise<void> {
   if (!(await fileSystem.list(dataDir)).includes('member')) return;

@@ -20,23 +20,24 @@ type LoneStartOptions = Pick<
   readonly configuration: ServerConfiguration;
   readonly fileSystem: FileSystem;
   /**
-   * Whether the member is embedded in a program. An embedded member without a cluster secret is checked more strictly,
-   * because its program can correct `initial-cluster`. Unlike other members, it is refused even if it is alone only
-   * because it was recovered, or because it is the last member of a larger cluster.
+   * Whether the member is embedded in a program. An embedded member without a cluster secret is checked more
+   * strictly, because its program can correct `initial-cluster`. The stricter check also refuses two kinds of lone
+   * member that may otherwise start: a recovered member, and the last remaining member of a larger cluster.
    */
   readonly isEmbedded?: boolean | undefined;
 };
 
 /**
- * How long a member answers inquiries before it refuses to start. New members that are started together with it ask
- * within this time.
+ * How long a member that has run alone answers inquiries before it refuses to start. New members that are started at
+ * the same time send their inquiries within this period, and so learn that this member has data.
  */
 const warningMs = 2_000;
 
 /**
- * Prevents split brain: rejects with `runs-alone` if a member that has run alone now lists other members. Those would
- * bootstrap a second cluster, and clients would mistake the two clusters for one. The last remaining member of a larger
- * cluster may start. Writes nothing.
+ * Prevents split brain: rejects with `runs-alone` if a member that has run alone now lists other members, unless the
+ * listed members will join its cluster (`willJoin`). They would otherwise bootstrap a second cluster, and clients
+ * would mistake the two clusters for one. The last remaining member of a larger cluster may start (but see
+ * `isEmbedded`). Writes nothing to the disk.
  */
 export async function refuseLoneStart(identity: Identity, options: LoneStartOptions): Promise<void> {
   const { name, dataDir, initialCluster, discovery } = options.configuration;
@@ -64,8 +65,8 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
 }
 
 /**
- * Tells the listed peers that this member has data, so that they also refuse to start instead of bootstrapping an empty
- * cluster.
+ * Answers inquiries for `warningMs`, and reports that this member has data. Listed peers that ask in that time then
+ * do not bootstrap an empty cluster.
  */
 async function warnOthers({ clusterId }: Identity, options: LoneStartOptions): Promise<void> {
   using answers = new NewMemberAnswers({ ...options, clusterId, hasData: true });
@@ -74,9 +75,15 @@ async function warnOthers({ clusterId }: Identity, options: LoneStartOptions): P
 }
 
 /**
- * The member's address in its log if the member has run alone, or else null. It has run alone if its log has no other
- * members, `initial-cluster` listed no others at its previous start, and it has neither joined a cluster nor been
- * recovered. The stricter check of `isEmbedded` needs only the first of these conditions.
+ * Returns the member's address from its log if the member has run alone, and otherwise null. A member has run alone
+ * if all of these hold:
+ *
+ * - The latest configuration in its log has no other members.
+ * - `initial-cluster` listed no other members at its previous start.
+ * - It has neither joined a cluster nor been recovered with `force-new-cluster`.
+ *
+ * The stricter check (see `isEmbedded`) needs only the first condition, or a `force-new-cluster` that this start will
+ * carry out.
  */
 async function loneAddress(
   identity: Identity,
@@ -106,7 +113,10 @@ async function loneAddress(
   return wasBootstrappedAlone && lists.every(({ length }) => length === 1) ? own : null;
 }
 
-/** Whether the listed peers will join this member. That needs the state `auto`, and all of them must be empty. */
+/**
+ * Whether the listed peers will join this member's cluster. True if `initial-cluster-state` is `auto`, and every
+ * listed peer answers that it has no data. Waits for peers that are unreachable.
+ */
 async function willJoin({ clusterId }: Identity, options: LoneStartOptions): Promise<boolean> {
   if (options.configuration.initialClusterState !== 'auto') return false;
   const configuration = await options.initialMembers();

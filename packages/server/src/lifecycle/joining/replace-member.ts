@@ -37,8 +37,9 @@ type ReplaceOptions = Omit<BootstrapOrJoinOptions, 'configuration'> & {
 };
 
 /**
- * Replaces the directory's owner with a new member. The old data is untouched until a quorum has committed the owner's
- * removal, because until then it may be the last copy. Rejects like `bootstrapOrJoin`, or with a StorageError.
+ * Replaces the member that owns the data directory with a new member. The old data is untouched until a quorum has
+ * committed the old member's removal, because until then that data may be the last copy. Rejects like
+ * `bootstrapOrJoin`, or with a StorageError.
  */
 export async function replaceMember({ kind, reason, failure }: Loss, options: ReplaceOptions): Promise<void> {
   const { configuration, fileSystem, random, logger } = options;

@@ -5,9 +5,10 @@ import { writeMark } from '@quorate/storage/internal';
 
 // A marker file in the data directory, which records that the member has asked the cluster to replace it.
 //
-// The cluster removes the old member and adds its successor in one step. If the process crashes right then, and the
-// next start can open the old data, that start learns only that the member was removed. The file tells it that the
-// member asked for this removal itself, and so may rejoin. Without the file, the removal is taken for an operator's.
+// The cluster removes the old member and adds its successor in one step. The process may crash right after that step.
+// If the next start can open the old data, that start learns only that the member was removed. The marker file shows
+// that the member asked for this removal itself, and so may rejoin. Without the file, the member assumes that an
+// operator removed it.
 
 function markPath(dataDir: string): string {
   return `${dataDir}/replacement-requested`;

@@ -5,8 +5,8 @@ export type SecretUse = Partial<
 >;
 
 /**
- * Whether the member presents a peer certificate that is derived from the cluster secret, which lets it request its own
- * admission.
+ * Whether the member presents a peer certificate that is derived from the cluster secret. It does if it has a secret,
+ * has no peer certificate of its own, and listens on a peer URL. Such a member can ask the cluster to add it.
  */
 export function showsSecret({ clusterSecret, peerSecurity, listenPeerUrls = [] }: SecretUse): boolean {
   return clusterSecret !== undefined && peerSecurity?.own === null && listenPeerUrls.length > 0;

@@ -24,7 +24,8 @@ type Options = Omit<BootstrapOrJoinOptions, 'configuration'> & {
 export async function startAfterUnfinishedRestore(options: Options): Promise<Joined | null> {
   const { configuration, fileSystem, logger } = options;
   const { dataDir, startEmpty = false } = configuration;
-  // Refuse before answering any peer. Empty peers would take the answer for consent to bootstrap an empty cluster.
+  // Refuse before `bootstrapOrJoin` answers any peer. This process would answer that it has no data, and empty peers
+  // could then bootstrap an empty cluster.
   if (!startEmpty && !(await findsCluster(options))) throw refusal(dataDir);
   const joined = await bootstrapOrJoin(options);
   if (joined === null && !startEmpty) throw refusal(dataDir);

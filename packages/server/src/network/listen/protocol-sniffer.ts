@@ -21,8 +21,9 @@ type Sniffing<Found> = {
 };
 
 /**
- * Detects the protocol from the first three bytes, puts them back into the socket, and passes the protocol to `found`. A
- * connection counts as idle until it sends something, and is closed after `timeoutMs` of silence.
+ * Detects the protocol from the first three bytes, puts those bytes back into the socket, and passes the protocol to
+ * `found`. A connection that sends nothing is closed after `timeoutMs`, or earlier if a new connection needs its
+ * place (see `keepIdle`).
  */
 export function sniffProtocol(socket: Socket, options: Sniffing<ClientProtocol>): void {
   sniff(socket, prefaceStart, { ...options, found: (isHttp2) => options.found(isHttp2 ? 'http2' : 'http1') });

@@ -69,8 +69,8 @@ export type PeerConnection = Traffic &
   Peer &
   Pick<PeerChannel, 'name' | 'isConnected' | 'roundTrips' | 'sendFailures'> & {
     /**
-     * Why there is no connection, as plain text, or null. `carryAdvice` attaches the structured form of the same
-     * message to the `PeerConnection` object.
+     * Why there is no connection, as plain text, or null. The same message is also attached to the `PeerConnection`
+     * object in structured form (see `carryAdvice`).
      */
     readonly problem: string | null;
   };
@@ -92,15 +92,15 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #unconfirmed = new Map<MemberId, Set<InboundConnection>>();
   /** The traffic of earlier connections from each peer. */
   readonly #pastInbound = new Map<MemberId, Traffic>();
-  /** Peers whose process is known to run. */
+  /** Peers with which a connection has been established, and which `#peerClosed` has not reported since. */
   readonly #running = new Set<MemberId>();
-  /** Peers that will be reported as unreachable at the end of this iteration. */
+  /** Peers that a pending microtask will report as unreachable, each of them once. */
   readonly #unreachable = new Set<MemberId>();
   readonly #refusals: RefusalLog;
   readonly #calls: PeerCalls;
   readonly #inquiries: PeerInquiries;
   readonly #timeline: TimelineHandshake | undefined;
-  /** Whether this member is asking for the latest configuration, or has asked a short time ago. */
+  /** True while `#findMembers` is asking the peers, and for `findMembersPauseMs` afterwards. */
   #isFindingMembers = false;
   #findingPause: Timer | null = null;
   readonly #known: KnownPeers;
@@ -304,9 +304,10 @@ export class TcpPeerTransport implements PeerTransport {
   /**
    * Whether the caller is a known peer.
    *
-   * An unknown caller with a newer configuration may have been added recently, and may even be the leader. This member
-   * would then be stuck: it refuses the leader until it learns of the addition, and only the leader would tell it. So
-   * for such a caller it also asks its known peers for the latest configuration, in the background.
+   * If an unknown caller claims a newer configuration, this member also asks its known peers for the latest
+   * configuration, in the background. The caller may have been added recently, and may even be the leader. Without
+   * asking, this member would be stuck: it refuses that leader until it learns of the addition, and only the leader
+   * would send it the addition.
    */
   #recognises({ id, asOf }: Caller): boolean {
     if (this.#channels.has(id as MemberId)) return true;
@@ -323,8 +324,10 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Asks the members in the log for their latest configuration, and connects to members that are new or have moved. Those
-   * members then connect back. Resolves with false if no peer has a newer configuration than this member.
+   * Asks the members in the log for their latest configuration, and connects to members that are new or have moved.
+   * Those members then connect back. Resolves with false if no answer has a newer configuration than this member's.
+   * Resolves with true if an answer has one, or if the search was skipped (`#isFindingMembers`) or the transport is
+   * closed.
    */
   async #findMembers(): Promise<boolean> {
     if (this.#isFindingMembers || this.#closed) return true;
@@ -378,7 +381,7 @@ export class TcpPeerTransport implements PeerTransport {
     greeting: bigint | null,
     connection: InboundConnection,
   ): Promise<AdmissionRefusal | null> {
-    // Leave the set of connections that await a Hello, so that a flood of new connections cannot evict this one.
+    // Take this connection out of the set that awaits a Hello, so that a flood of new connections cannot evict it.
     this.#greeting.delete(connection);
     const unconfirmed = this.#unconfirmed.get(from) ?? new Set();
     makeRoom(unconfirmed, this.#limits.unconfirmedMax);
@@ -394,7 +397,7 @@ export class TcpPeerTransport implements PeerTransport {
     return (await promise) ? 'already-connected' : null;
   }
 
-  /** Stops tracking a connection as being in its handshake. */
+  /** Removes a connection from the two sets of unfinished handshakes, `#greeting` and `#unconfirmed`. */
   #forget(connection: InboundConnection): void {
     this.#greeting.delete(connection);
     for (const [id, unconfirmed] of this.#unconfirmed) {
@@ -462,7 +465,10 @@ export class TcpPeerTransport implements PeerTransport {
   }
 }
 
-/** Closes the oldest connection if the set is full. A real peer finishes its handshake before it becomes the oldest. */
+/**
+ * Closes the oldest connection if the set is full. A real peer is rarely affected, because its handshake normally
+ * ends before `max` newer connections arrive.
+ */
 function makeRoom(connections: Set<InboundConnection>, max: number): void {
   const [oldest] = connections;
   if (connections.size < max || oldest === undefined) return;
