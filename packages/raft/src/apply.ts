@@ -5,9 +5,9 @@ import { cachedEntries, termAt, totalBytes } from './log.ts';
 import { askForEntries, type Step } from './step.ts';
 
 /**
- * Hands committed entries to the state machine (Raft, section 5.3), once they are durable here: a member whose state
- * machine is ahead of its log could not restart. At most `applyMaxEntries` and `applyMaxBytes` are being applied at any
- * time.
+ * Hands entries to the state machine (Raft, section 5.3) once they are both committed and on this member's disk.
+ * Without the second condition, a crash could leave the state machine ahead of the log, and the member could not
+ * restart. `applyMaxEntries` and `applyMaxBytes` limit the entries that are handed out but not applied yet.
  */
 export function handOutEntries(step: Step): void {
   const { state, options } = step;
@@ -38,7 +38,9 @@ export function handOutEntries(step: Step): void {
   handOut(step, entries);
 }
 
-/** Takes entries that were read from storage because the cache no longer held them. */
+/**
+ * Handles the result of a storage read that `handOutEntries` requested because the cache no longer held the entries.
+ */
 export function handleApplyRead(step: Step, first: LogIndex, entries: readonly Entry[]): void {
   const { applying, installing, log } = step.state;
   applying.readPending = false;

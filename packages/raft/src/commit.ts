@@ -7,9 +7,10 @@ import { emit, type Step } from './step.ts';
 
 /**
  * Commits the entries that a quorum has on disk (Raft, section 5.3), if the last of them is of the leader's own term.
- * An entry of an earlier term may be on a majority and still be overwritten, so it commits only together with a later
- * one of this term (section 5.4.2, figure 8). Call it when a match index, the leader's durable index or the
- * configuration has changed.
+ * An entry of an earlier term can be overwritten even when a majority has it. Such an entry therefore commits only
+ * together with a later entry of the leader's term (section 5.4.2, figure 8).
+ *
+ * Call this function when a match index, the leader's durable index or the configuration has changed.
  */
 export function advanceCommit(step: Step, leader: LeaderState): void {
   const { state } = step;
@@ -32,7 +33,10 @@ export function commitTo(step: Step, index: LogIndex): void {
   emit(step, { type: 'committed', index, term: state.term });
 }
 
-/** Whether an entry of the leader's term is committed, so that its commit index is current (section 8). */
+/**
+ * Whether the leader has committed an entry of its own term. Only then is its commit index certain to cover all entries
+ * that earlier leaders committed (section 8).
+ */
 export function hasCommittedOwnTerm(state: State, leader: LeaderState): boolean {
   return state.commit >= leader.termStart;
 }

@@ -87,8 +87,9 @@ export function isUpToDate(log: Log, candidateLastTerm: Term, candidateLastIndex
 }
 
 /**
- * The last index up to `index` whose entry has at most the term `term`; 0 if there is none. Leader and follower use it
- * for the hint of a rejection (end of section 5.3).
+ * The last index up to `index` whose entry has a term of at most `term`; 0 if there is none. A follower that rejects an
+ * append uses this function to compute its hint. The leader uses it to find, from that hint, where to probe next (end
+ * of section 5.3).
  */
 export function lastIndexWithTermAtMost(log: Log, index: LogIndex, term: Term): LogIndex {
   const from = index < log.lastIndex ? index : log.lastIndex;
@@ -112,8 +113,8 @@ export function firstCachedIndex(log: Log): LogIndex {
 }
 
 /**
- * Returns up to `maxEntries` entries from `first` through `last`, and at most `maxBytes` unless the first entry alone
- * is larger. Returns null if the cache no longer holds `first`.
+ * Returns the cached entries from `first` through `last`, limited to `maxEntries` entries and `maxBytes` bytes. The
+ * first entry is returned even if it alone exceeds `maxBytes`. Returns null if the cache no longer holds `first`.
  */
 export function cachedEntries(
   log: Log,

@@ -8,8 +8,8 @@ import type { Message, RefusalReason } from './message.ts';
  *
  * 1. Send `messages` at once, in any order. They may be lost.
  * 2. Write each `persist` in the order of the steps, make it durable, then give the input `persisted`.
- * 3. Send `messagesAfterPersist` only when `persist` of this output **and of every earlier one** is durable. They may
- *    be sent before or after the input `persisted` is given.
+ * 3. Send `messagesAfterPersist` only when `persist` of this output **and of every earlier output** is durable. These
+ *    messages may be sent before or after the input `persisted` is given.
  * 4. Apply `entriesToApply` in order and give the input `applied`. Answer a read of `readsReady` once the entries up to
  *    its index are applied.
  *
@@ -19,7 +19,7 @@ export type Output = {
   readonly messages: readonly Message[];
   readonly persist: Persist | null;
   readonly messagesAfterPersist: readonly Message[];
-  /** Committed entries that are durable here. They follow the previous ones without a gap. */
+  /** Committed entries that are on this member's disk. They continue the entries of earlier outputs without a gap. */
   readonly entriesToApply: readonly Entry[];
   readonly readsReady: readonly ReadReady[];
   readonly readsRefused: readonly Refusal[];
@@ -32,7 +32,9 @@ export type Output = {
   readonly events: readonly RaftEvent[];
 };
 
-/** One durable write. Before `entries` are written, everything from the first one's index on is removed. */
+/**
+ * One write to the log on disk. If `entries` is not empty, first remove the stored entries from `entries[0].index` on.
+ */
 export type Persist = {
   /** The number of this write: 1 for the first one of this core, then one more each time. */
   readonly batch: number;

@@ -10,8 +10,9 @@ import { finishOutput, type Step } from './step.ts';
  * Ends a step, and builds its output, with at most one write for everything that must survive a crash. Term, vote and
  * entries must be on disk before the member answers (Raft, figure 2: "updated on stable storage before responding").
  *
- * The commit index only shortens recovery, so it is added to writes that are needed anyway. With `withCommitHint`, a
- * new commit index gets a write of its own, without an fsync.
+ * The commit index need not survive a crash: storing it only shortens recovery. So a new commit index is normally
+ * stored only when term, vote or entries are written anyway. If `withCommitHint` is true and there is no such write,
+ * the commit index gets a write of its own, without an fsync.
  */
 export function finishStep(step: Step, withCommitHint: boolean): Output {
   const { state, pending } = step;
@@ -36,7 +37,7 @@ export function finishStep(step: Step, withCommitHint: boolean): Output {
     term: state.term,
     vote: state.vote,
     bytes,
-    // Batches become durable in order, so this one includes all earlier ones.
+    // Batches become durable in order. So once this batch is durable, the whole log up to this index is durable.
     lastIndex: state.log.lastIndex,
   });
   return finishOutput(pending, batch, hardState, sync);

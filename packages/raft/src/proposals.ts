@@ -72,8 +72,8 @@ function appendProposals(
   }
   const entries: Entry[] = [];
   let index = state.log.lastIndex;
-  // The limit bounds memory, so it also applies to the bytes that are not yet on the leader's own disk. Those entries
-  // stay in memory even if the followers have already committed them.
+  // `uncommittedMaxBytes` bounds memory, so it also applies to the bytes that are not yet on the leader's own disk.
+  // Those entries stay in memory even if they are already committed, which happens when the followers write faster.
   const held = Math.max(leader.uncommittedBytes, state.persistence.pendingBytes);
   let bytes = held;
   for (const { data } of proposals) {

@@ -14,7 +14,7 @@ import { Mirror, type Step } from './mirror.ts';
 export type LiveState<Current> = {
   /** For `live`, the value, or undefined if the key does not exist. For `liveMap`, the Map, which is updated in place. */
   readonly current: Current;
-  /** The store revision that `current` reflects. It goes back if the cluster is restored. */
+  /** The store revision that `current` reflects. It can decrease if the cluster is restored from a backup. */
   readonly revision: number;
   /** False while `current` may be stale: the cluster is not answering or refuses the requests, or `close` was called. */
   readonly isInTouch: boolean;
@@ -30,9 +30,9 @@ export type LiveState<Current> = {
 /** What one round (iteration) of a loop over a live value or map receives. */
 export type LiveUpdate<Current> = LiveState<Current> & {
   /**
-   * The state when this round's change happened. If the loop is slow, this is older than `live.current`, so a Map of
-   * tasks may still list tasks that are already done. To avoid that, loop over `live.latest()`, which skips old states,
-   * and act only on the keys in `changed`.
+   * The value or Map as it was right after this round's change. In a slow loop, this is older than `live.current`: a
+   * Map of tasks, for example, may still list tasks that are already done. To avoid that, loop over `live.latest()`,
+   * which skips old states, and act only on the keys in `changed`.
    */
   readonly current: Current;
   /**
@@ -61,8 +61,12 @@ export type Live<Current> = LiveState<Current> &
      */
     latest(): AsyncIterableIterator<LiveUpdate<Current>>;
     /**
-     * Resolves when `current` has all changes up to a revision, such as that of a put. Rejects with `deadline-exceeded` after
-     * `timeoutMs`, with `cancelled`, and with `client-closed` after `close`.
+     * Resolves when `current` has all changes up to `revision`, for example the revision that a put has returned.
+     * Rejects with:
+     *
+     * - `deadline-exceeded` after `timeoutMs`;
+     * - `cancelled` if `signal` is aborted;
+     * - `client-closed` after `close`.
      */
     waitForRevision(revision: number, options?: CallOptions): Promise<void>;
     /** Stops syncing, and ends all loops. Merely leaving a loop does not stop the syncing. Idempotent. */
@@ -70,7 +74,10 @@ export type Live<Current> = LiveState<Current> &
   };
 
 const narrower = 'Give a longer prefix to client.values or client.liveMap.';
-/** The advice for options that would narrow the range. Ignoring them would give a program more keys than it asked for. */
+/**
+ * The error advice for the options `prefix`, `key`, `from` and `to`, which views and live maps do not support. These
+ * options are refused, because ignoring them would give a program more keys than it asked for.
+ */
 export const insteadOfRange = { prefix: narrower, key: narrower, from: narrower, to: narrower };
 
 const liveOptions = new OptionNames<LiveOptions>(

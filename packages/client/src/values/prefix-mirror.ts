@@ -49,13 +49,13 @@ export interface MirrorListener<Value> {
 }
 
 /**
- * The number of checks within `silenceMs`. A watch without events is asked for a progress report at several of them,
- * because a single request may be lost.
+ * How many times `#checkSilence` wakes up within `silenceMs`. From the second tick without a response on, each tick
+ * asks the watch for a progress report, because a single request may be lost.
  */
 const ticksPerSilence = 4;
 /** While somebody waits for a revision, the watch is asked for progress this often. */
 const progressIntervalMs = 50;
-/** The approximate memory for a step, and for each change, without keys and values. */
+/** The approximate memory that a `Step` takes, and that each of its changes adds, not counting keys and values. */
 const overheadBytes = 384;
 
 /**
@@ -78,7 +78,7 @@ export class PrefixMirror<Value> {
   #quietTicks = 0;
   #failures = 0;
   #loops: Promise<unknown> | null = null;
-  /** For each call of `waitForRevision`, the signal that wakes it, and its revision. */
+  /** The pending calls of `waitForRevision`. Maps the signal that wakes a call to the revision that the call awaits. */
   readonly #waiters = new Map<LinkedSignal, number>();
   #nextProgressMs = Number.NEGATIVE_INFINITY;
 
@@ -91,7 +91,7 @@ export class PrefixMirror<Value> {
     this.#call = { ...toCallOptions(options), signal: this.#closing.signal };
   }
 
-  /** Rejects like any read. */
+  /** Reads the range, and then keeps the mirror in sync in the background. Rejects if that first read fails. */
   async start(): Promise<void> {
     const watch = await this.#read().catch((error: unknown) => {
       this.#closing.abort();
@@ -172,14 +172,15 @@ export class PrefixMirror<Value> {
     }
   }
 
-  /** Reads the range at one revision, and returns the watch that continues it. */
+  /** Reads the range into the mirror at one revision. Returns a watch that starts at the next revision. */
   async #read(): Promise<Watch> {
     const { range } = this.#source;
     const readPage = async (part: KeyRange, options: PageOptions): Promise<RangePage> =>
       this.#client.rangePage(part, options);
     const { revision, items, more } = await readPage(range, { limit: 1, ...this.#call });
-    // Open the watch before reading further pages. A new watch assumes that its start revision belongs to the cluster
-    // that answered last, and the cluster might be restored meanwhile.
+    // Open the watch before reading further pages. A new watch assumes that its start revision comes from the cluster
+    // that answered the client last. If the cluster were restored from a backup while the pages are read, a watch
+    // opened afterwards would not notice the restore.
     const watch = this.#client.watch(range, { startRevision: revision + 1, signal: this.#call.signal });
     const news = new Map<string, KeyValue | null>(Array.from(this.#entries.keys(), (key) => [key, null]));
     for await (const entry of more ? readPages(readPage, range, { revision, ...this.#call }) : items) {

@@ -20,7 +20,7 @@ export function checkPut(map: VersionedMap, request: PutRequest): void {
   checkPutTo(map, request);
 }
 
-/** Throws `key-not-found` if the put keeps the key's current value or lease, but the key does not exist. */
+/** Throws `key-not-found` if the put sets `ignoreValue` or `ignoreLease`, but the key does not exist. */
 export function checkPutTo(map: VersionedMap, request: PutRequest): void {
   if ((request.ignoreValue || request.ignoreLease) && map.current(toKey(request.key)) === null) {
     throw new StoreError('key-not-found');
