@@ -497,4 +497,15 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       ],
     },
   },
+  {
+    releases: ['0.6.0'],
+    file: 'test-cluster/held.test.ts',
+    kind: 'no-promise',
+    reason: 'The test lists all methods of a typed view, which has gained `ttl` and `expire`.',
+    tests: {
+      'every method that writes keys is the same with `held` while that lasts, and is refused afterwards': [
+        { replace: 'viewWrites, otherViewMethods]', with: "viewWrites, otherViewMethods + ' ttl expire']" },
+      ],
+    },
+  },
 ];
