@@ -136,7 +136,7 @@ export type BackupMoment = {
   /** Takes the last state that was recorded at or before this time. */
   readonly at?: Date;
   readonly revision?: number;
-  /** Takes the state after this log entry. */
+  /** Takes the state right after the Raft log entry with this index. */
   readonly index?: number;
   /** The id of the cluster to restore, in hexadecimal. Needed if `url` holds the backups of several clusters. */
   readonly cluster?: string;

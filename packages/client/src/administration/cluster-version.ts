@@ -6,8 +6,8 @@ import { QuorateError } from '../quorate-error.ts';
 import { withDeepJson } from '../with-json.ts';
 
 /**
- * The cluster version, and the versions that the members support. docs/operating/upgrades.md lists the versions with
- * their releases.
+ * The cluster version, and the versions that the members support. The cluster version is a number that decides which
+ * features the cluster uses. docs/operating/upgrades.md lists the versions with their releases.
  */
 export type ClusterVersion = {
   readonly version: number;

@@ -36,9 +36,9 @@ export type MemberStatus = {
   readonly endpoint: string;
   readonly clusterId: bigint;
   /**
-   * The random id of the bootstrap, restore or recovery that the member's data descends from. Members with the same
-   * cluster id but different history ids have different data. Absent for etcd, below cluster version 5, and until the
-   * member has learned the id.
+   * A random id that the cluster gets when it is first started, and anew with each restore or forced recovery. Members
+   * with the same cluster id but different history ids have different data. Absent for etcd, below cluster version 5,
+   * and until the member has learned the id.
    */
   readonly historyId?: bigint;
   readonly memberId: bigint;

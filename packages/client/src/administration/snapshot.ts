@@ -44,8 +44,8 @@ export async function* readSnapshot(
         if (signal.aborted) throw cancelled(signal, 'none');
         if (next.value !== null) {
           const { error, advice } = streamFailed(sender, opened, next.value);
-          // Also retry after `wrong-cluster`. This member's cluster may have been restored, and the client may have
-          // switched to the restored cluster since it sent the request.
+          // Also retry after `wrong-cluster`. If the cluster was restored from a backup, the request named the old
+          // cluster's ids. The client may have learned the new ids since, and a second request then succeeds.
           const mayPass = advice === 'log-in' || error.code === 'wrong-cluster';
           if (!mayPass || hasBegun || logins === loginsMax) throw error;
           yield* readSnapshot(sender, route, signal, logins + 1);

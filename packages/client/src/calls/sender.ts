@@ -82,8 +82,9 @@ export class Sender implements LegSender {
       const { ticket } = call;
       const earlier = order.routeToFollow(ticket);
       const followed = this.endpoints.routes.find((each) => each === earlier) ?? route;
-      // Follow the earlier write to its endpoint only if that endpoint is not in `tried`. The call backs off once it
-      // has tried all endpoints, and would never get there if it kept returning to the same one.
+      // The write may be able to go out at once if it uses the same endpoint as the earlier write to its keys. Use that
+      // endpoint only if this call has not tried it yet. A call backs off only after it has tried all endpoints, so a
+      // call that kept returning to one endpoint would retry without any pause.
       if (!tried.has(followed) && call.maySend(order, followed)) {
         route = followed;
       } else {
@@ -214,8 +215,8 @@ export class Sender implements LegSender {
   ): CallFailure {
     this.cluster.noteFailure(endpoint, failure);
     const known = { condition: connection.condition?.(), ...failure };
-    // The TLS settings have worked at this endpoint before, so they are not the cause. The endpoint must be a load
-    // balancer with no member behind it.
+    // The failure looks as if only one side speaks TLS, but a member has answered at this endpoint before, so the TLS
+    // settings are right. The endpoint must be a load balancer with no member behind it. Report `unavailable`.
     if (known.connectionCode === 'tls-mismatch' && health.hasWorked) known.connectionCode = 'unavailable';
     return judgeFailure(known, kind, endpoint.address, this.settings.responseMaxBytes, request);
   }

@@ -94,9 +94,10 @@ export async function* observeLeaders(
       ? readOwner()
       : caller.sender.pauses.throughOutages(readOwner, end));
     const target = owner === null ? { prefix } : owner.key;
-    // Open the watch before yielding, because the cluster might be restored while the consumer runs. A new watch
-    // assumes that its start revision comes from the cluster that answered the client last. A watch opened after the
-    // restore would therefore apply the old cluster's `revision` to the restored cluster.
+    // Open the watch before yielding. A watch records which cluster the client is using when the watch is opened, and
+    // fails if that cluster is later restored from a backup. If the restore happened during the `yield` and the watch
+    // were opened afterwards, the watch would not fail. It would start at a revision from before the restore, and could
+    // miss a change of leader.
     const watch = client.watch(target, { startRevision: revision + 1, signal });
     try {
       if (owner !== null && (last === null || !isSameEntry(owner, last))) {

@@ -84,8 +84,8 @@ export class KeptRegistration implements Registration {
   #lostLeases: Lease[] = [];
   /**
    * `ClusterGuard.generation` when this registration last had the key, or null if it never had it. That number rises
-   * after a restore. The registration then takes the key over again, because the restored key may belong to a dead
-   * process.
+   * when the cluster is restored from a backup. The registration then overwrites the key even if another lease holds
+   * it, because that lease comes from the backup, and its process may be dead.
    */
   #generation: number | null = null;
   /**
@@ -248,8 +248,9 @@ export class KeptRegistration implements Registration {
     const { revision, items } = await this.#client.rangePage({ key }, { signal });
     const { lease: holder = 0n, modRevision = 0 } = items[0] ?? {};
     if (holder === lease.id || this.#isOfSuccessor(holder)) return { lease, holder, revision };
-    // On a retry, do not write if another registration of this client has written the same value. If many such
-    // registrations start at once, only one can win each attempt, and the others would run out of attempts.
+    // On a retry, accept the key as it is if another registration of this client has written the same value. When many
+    // such registrations start at once, only one conditional put succeeds at each attempt. If they all kept writing,
+    // most would run out of attempts.
     if (isRetry && this.#sharedLease(holder)?.lost.aborted === false) return { lease, holder, revision };
     try {
       // The condition on `modRevision` matters if this request is delayed: the put must not overwrite the key after a
@@ -298,7 +299,7 @@ export class KeptRegistration implements Registration {
         if (this.#keptBy === null) return;
       }
     } catch (error) {
-      // After a compaction or a restore, the next round reads the key again.
+      // If a compaction or a restore has ended the watch, return normally. `#place` then reads the key again.
       if (!hasMissedChanges(error)) throw lease.lost.aborted ? lease.lost.reason : error;
     } finally {
       this.#keptBy = null;
@@ -308,8 +309,9 @@ export class KeptRegistration implements Registration {
 
   async #end(): Promise<void> {
     this.#ready.reject(this.#supervisor.signal.reason);
-    // Close the earlier registrations that this one replaces, so that an old value cannot come back. An earlier
-    // registration stays open if neither it nor this registration has ever become ready, as during an outage.
+    // Close the earlier registrations that this one replaces. Otherwise one of them would see the key disappear, and
+    // write its old value again. Leave an earlier registration open if `ready` has resolved neither for it nor for this
+    // one, as when both were made during an outage.
     const replaced = this.#isAccepted
       ? this.#outdated.filter((earlier) => this.#isReady || earlier.#isReady)
       : [];
@@ -334,7 +336,8 @@ export class KeptRegistration implements Registration {
       (each) => this.#sharesWith(each) && !each.#supervisor.isOver && each.#lease?.lost.aborted === false,
     );
     if (heir === undefined || heir.#lease === null || this.#lease === null) return;
-    // Make the move conditional on the key's lease: another handover, to this registration, may still be in flight.
+    // Let the cluster test whether the key is attached to this registration's lease. This process cannot be sure,
+    // because another registration that is closing may be moving the key to that lease right now.
     const move = heir.#client
       .transaction()
       .if(compare(heir.#key, 'lease', '=', this.#lease.id))

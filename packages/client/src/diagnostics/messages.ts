@@ -28,7 +28,8 @@ export type TracedCall = {
   label?: string;
   /**
    * The `host:port` that answered the call's latest request, or that was tried last. Set only while the event `start`
-   * has a subscriber. Never set for a write that goes to all voters. The `client` of an embedded member never sets it.
+   * has a subscriber. Never set for a `set` or `remove` that goes to all voters at once (replication mode `nilext`).
+   * The `client` of an embedded member never sets it.
    */
   endpoint?: string;
 };
@@ -37,7 +38,10 @@ export type TracedCall = {
 export type RetryMessage = {
   /** The calls that the request serves. Empty for background work, and while `quorate:call` has no subscriber. */
   readonly calls: readonly TracedCall[];
-  /** The endpoint at which the attempt failed. Null if the attempt went to all voters. */
+  /**
+   * The endpoint at which the attempt failed. Null if the attempt went to all voters at once (replication mode
+   * `nilext`).
+   */
   readonly endpoint: string | null;
   readonly error: TracedError;
   /** The pause before the next attempt, in milliseconds. */

@@ -26,13 +26,11 @@ export interface LegSender {
 }
 
 /**
- * How long a request must be unanswered before it is copied on its own connection: one second. Behind a proxy, such a
- * copy may reach another member, but it may also reach the same slow member.
+ * How long a request must be unanswered before a copy may be sent on the same connection: one second. If the connection
+ * leads to a proxy, the copy may reach another member, but it may also reach the same slow member.
  */
 const sameRouteTicks = 1_000 / tickMs;
-/**
- * A request is copied on its own connection only while it has fewer copies in flight than this, counting the original.
- */
+/** The most copies of a request in flight, counting the original, after a copy is sent on the same connection. */
 const sameRouteLegsMax = 3;
 
 /**
@@ -113,9 +111,9 @@ export class Hedger {
       race.failedRoute = route;
       if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
       if (failure.advice === 'give-up') race.copiesLeft = 0;
-      // The failed copy was the trial that tests the slow member (see the class comment). Allow this write another
-      // copy, because later writes are queued behind it. Only the hedging budget limits the number of such extra
-      // copies.
+      // This write was copied to test whether its member is silent (the trial, see the class comment), and a copy has
+      // failed, which proves nothing. Allow one more copy even if the write has used up its copies, because later
+      // writes are queued behind it. Only the hedging budget limits how often this repeats.
       else if (race.request.kind === 'session-write' && race.legs[0]?.route.health.trial === race)
         race.copiesLeft ||= 1;
       for (const { route: waiting } of race.legs) waiting.health.noteFailedCopy(race);
@@ -128,8 +126,9 @@ export class Hedger {
     if (start.hasSubscribers) traceEndpoint(race.request, route);
     race.resolve(new Delivery(route, token, result, hasOpenCopy));
     if (!isAnswer) return;
-    // If a copy beat an earlier one on the same connection, give its cost back to the hedging budget. A proxy without
-    // health checks keeps sending calls to a hung member, and hedging all of those would drain the budget.
+    // The answer may be to a copy on the same connection as an earlier, still unanswered one. Such a copy has helped,
+    // so give its cost back to the hedging budget. A proxy without health checks keeps sending calls to a hung member,
+    // and without the refund, copying all those calls would use up the budget.
     for (const other of race.legs)
       if (other.route === route && other.sentTick < sentTick) this.#limits.refund();
     for (const { overdueTick, route: beaten } of race.legs) {
@@ -181,8 +180,8 @@ export class Hedger {
     // order, and that refusal says nothing about the slow member. The copy would also spend hedging budget that the
     // earlier write needs.
     if (state === 'overdue' && race.request.ticket?.blocker) return false;
-    // While the auth token is being replaced, a copy would carry no token, and a member could attribute the copy to
-    // another user.
+    // The client has dropped the token that this request was sent with, and has not logged in again yet. A copy would
+    // carry no token, and a member could run it as another user: the one that the client's certificate names.
     if (!login.isReady && token !== login.token) return false;
     // Checking a password is expensive, and a new client has no latency samples yet. Many clients that start together
     // would all send needless copies of their logins. So copy a login only if one of these holds:

@@ -2,7 +2,10 @@ import { integer } from '../client-options.ts';
 import { DueTimes } from './due-times.ts';
 import { describeArgument, QuorateError } from '../quorate-error.ts';
 
-/** The rules that decide when a job is due. All processes share the rules of the process that scheduled the job last. */
+/**
+ * The rules for a job's due times, which are the times that match its cron expression. If several processes schedule
+ * the job, all of them follow the rules of the process that scheduled it last.
+ */
 export type JobRules = {
   /** The time zone of the expression, such as `Europe/Berlin`. Default `UTC`. */
   readonly timeZone?: string;

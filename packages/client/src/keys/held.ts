@@ -10,8 +10,8 @@ import type { Comparison } from './compare.ts';
 /** The option `held`, which all writes accept, including those of a `Tx`. */
 export type HeldOptions = {
   /**
-   * Fences the write with the `held` of a lock, a leadership or a job's run. If that ownership is lost, nothing is
-   * written, and the call rejects with `not-owner`.
+   * Makes the write conditional on still owning a lock, a leadership or a job's run. Pass the `held` property of that
+   * object. If the ownership is lost, nothing is written, and the call rejects with `not-owner`.
    */
   readonly held?: Comparison | undefined;
 };

@@ -59,7 +59,8 @@ export class Transaction {
   }
 
   /** Adds operations that run if all conditions are true. */
-  // Clients of etcd use the same name. The check below finds an `await` without `commit`.
+  // The name comes from etcd's clients. It makes `await transaction`, without `commit`, call this method with two
+  // functions. The check below turns that mistake into an error.
   // oxlint-disable-next-line unicorn/no-thenable
   then(...operations: readonly Operation[]): this {
     if (operations.some((each) => typeof each === 'function')) {

@@ -27,37 +27,42 @@ export type LiveState<Current> = {
   readonly errors: readonly QuorateError[];
 };
 
-/** What one round (iteration) of a loop over a live value or map receives. */
+/** What a `for await` loop over a live value or map receives in each iteration. */
 export type LiveUpdate<Current> = LiveState<Current> & {
   /**
-   * The value or Map as it was right after this round's change. In a slow loop, this is older than `live.current`: a
-   * Map of tasks, for example, may still list tasks that are already done. To avoid that, loop over `live.latest()`,
-   * which skips old states, and act only on the keys in `changed`.
+   * The value or Map as it was right after the change that this update reports. In a slow loop, this is older than
+   * `live.current`: a Map of tasks, for example, may still list tasks that are already done. To avoid that, loop over
+   * `live.latest()`, which skips old states, and act only on the keys in `changed`.
    */
   readonly current: Current;
   /**
-   * The keys that were put or deleted since the previous round. The first round lists all keys. Empty if only `isInTouch`
-   * has changed.
+   * The keys that were put or deleted since the loop's previous update. The first update lists all keys. Empty if only
+   * `isInTouch` has changed.
    */
   readonly changed: readonly string[];
 };
 
 /**
  * A local copy of a value or a map that stays in sync with the store through failovers, compactions and restores, until
- * it or its client is closed. The changes of a transaction appear together. Read `current` whenever you need it, or loop
- * over `latest()` with `for await`.
+ * it or its client is closed. The changes of a transaction appear together. Read `current` whenever you need it, or
+ * loop over `latest()` with `for await`.
  *
- * A loop over the object itself replays every state, even an outdated one. The loop gets the current state, then the
- * state after each revision that changes it, and a round whenever `isInTouch` changes. If the loop falls 4 MiB behind, or
- * the history is compacted or restored, the missed changes are coalesced into one round. Each loop has its own Map, which
- * does not change during a round. `close` ends all loops without an error.
+ * A `for await` loop over the object itself gets every state, even one that is outdated by then. It yields, in order:
+ *
+ * 1. The current state.
+ * 2. The new state after each revision that changes the value or map, and after each change of `isInTouch`.
+ *
+ * If the loop falls 4 MiB behind, or a compaction or a restore makes it miss changes, one update covers all the missed
+ * changes. Each loop has its own Map, which does not change while the loop's body runs. `close` ends all loops without
+ * an error.
  */
 export type Live<Current> = LiveState<Current> &
   AsyncIterable<LiveUpdate<Current>> &
   AsyncDisposable & {
     /**
-     * Iterates so that every round starts with the current state. Changes during a round are coalesced into the next
-     * round. Use it whenever the loop's body awaits something: `for await (const { current, changed } of live.latest())`.
+     * Yields the current state, and then the newest state whenever it has changed. All changes that happen while the
+     * loop's body runs arrive as one update. Use it whenever the body awaits something:
+     * `for await (const { current, changed } of live.latest())`.
      */
     latest(): AsyncIterableIterator<LiveUpdate<Current>>;
     /**

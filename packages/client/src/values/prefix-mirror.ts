@@ -178,9 +178,9 @@ export class PrefixMirror<Value> {
     const readPage = async (part: KeyRange, options: PageOptions): Promise<RangePage> =>
       this.#client.rangePage(part, options);
     const { revision, items, more } = await readPage(range, { limit: 1, ...this.#call });
-    // Open the watch before reading further pages. A new watch assumes that its start revision comes from the cluster
-    // that answered the client last. If the cluster were restored from a backup while the pages are read, a watch
-    // opened afterwards would not notice the restore.
+    // Open the watch before reading further pages. A watch records which cluster the client is using when the watch is
+    // opened, and fails if that cluster is later restored from a backup. A watch opened after the last page would not
+    // notice a restore between two pages, and the mirror would keep entries from before the restore.
     const watch = this.#client.watch(range, { startRevision: revision + 1, signal: this.#call.signal });
     const news = new Map<string, KeyValue | null>(Array.from(this.#entries.keys(), (key) => [key, null]));
     for await (const entry of more ? readPages(readPage, range, { revision, ...this.#call }) : items) {

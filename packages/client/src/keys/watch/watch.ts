@@ -91,7 +91,8 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     if (patienceMs !== Number.POSITIVE_INFINITY) natural('patienceMs', patienceMs);
     this.#caller = pool.caller;
     this.#revision = Math.max(0, startRevision - 1);
-    // Assume that `startRevision` belongs to the cluster that last answered this client.
+    // Record which cluster the client is using now, and assume that `startRevision` is a revision of that cluster. If
+    // the cluster is restored from a backup later, the watch notices the change and fails with `cluster-restored`.
     const { cluster, endpoints } = this.#caller.sender;
     const { clusterId, revision } = endpoints.lastSeen;
     const seen = {
