@@ -45,7 +45,8 @@ export function handleApplyRead(step: Step, first: LogIndex, entries: readonly E
   const { applying, installing, log } = step.state;
   applying.readPending = false;
   if (entries.length === 0 || first !== applying.handedOut + 1 || installing !== null) {
-    // A snapshot that was installed meanwhile, or is being installed, holds these entries.
+    // While the entries were being read, this member installed a snapshot, or began to. The snapshot already contains
+    // their effects, so they must not be applied.
     return;
   }
   for (const [position, entry] of entries.entries()) {

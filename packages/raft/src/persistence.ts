@@ -71,8 +71,8 @@ export function isOwnVoteDurable(state: State): boolean {
 }
 
 /**
- * The commit index to persist. It is capped at the last durable entry, so that after a restart the log has every entry up
- * to it.
+ * The commit index to persist: the current one, but at most the index of the last durable entry. With a higher value, a
+ * crash could leave a stored commit index that points beyond the end of the log.
  */
 function durableCommit(state: State): LogIndex {
   const { durableIndex } = state.persistence;

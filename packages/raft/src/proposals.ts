@@ -44,8 +44,9 @@ export function handleForwardedProposals(step: Step, message: ForwardedProposals
 }
 
 /**
- * Handles the refusal of proposals that this member has forwarded. A refusal from an earlier term is ignored, because
- * this member may have proposed the same commands again since.
+ * Handles the refusal of proposals that this member has forwarded. A refusal from an earlier term is ignored. This
+ * member may have proposed the same commands again in the current term, and the late refusal would wrongly report that
+ * they are in no log.
  */
 export function handleProposalsRefused(step: Step, message: ProposalsRefused): void {
   if (message.term !== step.state.term) {
@@ -72,8 +73,9 @@ function appendProposals(
   }
   const entries: Entry[] = [];
   let index = state.log.lastIndex;
-  // `uncommittedMaxBytes` bounds memory, so it also applies to the bytes that are not yet on the leader's own disk.
-  // Those entries stay in memory even if they are already committed, which happens when the followers write faster.
+  // `uncommittedMaxBytes` bounds memory, and an entry stays in memory until it is both committed and on the leader's
+  // own disk. If the followers write faster than the leader, entries commit before they reach that disk. So count the
+  // uncommitted bytes or the unwritten bytes, whichever is more.
   const held = Math.max(leader.uncommittedBytes, state.persistence.pendingBytes);
   let bytes = held;
   for (const { data } of proposals) {

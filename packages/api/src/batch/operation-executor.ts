@@ -137,8 +137,9 @@ export class OperationExecutor {
   }
 
   /**
-   * Creates the call context of an operation. `write` is null for reads and for PUT_MANY. Throws `invalid-argument` if
-   * `write` has an invalid sequence number.
+   * Creates the call context of an operation. Pass the operation as `write` if it is a single write: the context then
+   * gets the write's client session and sequence number, by which a retry is recognized. Pass null for reads and for
+   * PUT_MANY. Throws `invalid-argument` if `write` has an invalid sequence number.
    */
   #context(write: Operation | null): CallContext {
     const context = this.#stream.operation(this.#message.timeoutMs || null, this.#startedMs);

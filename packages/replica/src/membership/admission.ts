@@ -7,9 +7,9 @@ export type Admission = {
   readonly name: string;
   readonly peerUrl: string;
   /**
-   * The id of the member at `peerUrl` whose data is lost, and which the new member replaces. Null if there is none.
-   * The request names the old member by id, because the new member has the same URL: a delayed duplicate of a request
-   * by URL would remove the new member.
+   * The id of the member at `peerUrl` whose data is lost, and which the new member replaces. Null if there is none. The
+   * URL alone would not be enough, because the new member takes it over: a delayed duplicate of the request would then
+   * remove the new member.
    */
   readonly replaces: MemberId | null;
   /**

@@ -285,8 +285,9 @@ export class MembershipChanges {
   }
 
   /**
-   * Advances a proposed change. Rejects the request if its entry can no longer commit. Once the entry is committed and
-   * any joint phase is over, resolves the request, or starts to drain the voters that the entry has demoted.
+   * Advances a proposed change. Rejects the request if `whyNotCommitted` finds that its entry is lost. Otherwise waits
+   * until the entry is committed and any joint phase is over. If the entry has only demoted voters that are to be
+   * removed, the stage `draining` then begins. If not, the change is complete, and the request resolves.
    */
   #conclude(
     running: Running,
@@ -304,8 +305,8 @@ export class MembershipChanges {
     const [settled, ...unsettled] = view.configurations;
     if (settled !== undefined && unsettled.length === 0 && !isJoint(settled.configuration)) {
       if (leaving.length > 0) {
-        // End the draining a tick before the deadline, so that a request with a short timeout can still learn the
-        // outcome.
+        // Wait for the demoted members only until a tick before the request's deadline. That leaves time to commit
+        // their removal, so that a request with a short timeout can still learn the outcome.
         const spareTicks = Math.floor((running.deadlineMs - this.#tickedMs) / this.#tickMs) - 1;
         running.stage = { kind: 'draining', index, leaving, ticksLeft: Math.min(lagTicksMax, spareTicks) };
         if (spareTicks <= 0) driver.wake();
@@ -317,8 +318,10 @@ export class MembershipChanges {
   }
 
   /**
-   * Rejects the request. A removal whose demotion of voters has already been proposed continues without its caller. A
-   * removal takes two commits, so if it were rolled back, a caller with a shorter timeout could never complete it.
+   * Rejects the request, because its caller has timed out or cancelled. If the request removes voters and their
+   * demotion is already proposed, the removal continues without the caller. A removal takes two commits, the demotion
+   * and the removal itself. If it were dropped halfway, a caller whose timeout is too short for both could never remove
+   * a voter.
    */
   #abandon(running: Running, error: ReplicaError): void {
     running.reject(error);
@@ -338,8 +341,9 @@ function leavingIn(stage: Stage): readonly MemberId[] {
 }
 
 /**
- * The stage in which a request begins. If the request removes every member that the `abandoned` removal demotes, it
- * continues at the stage of that removal. Otherwise it begins at `waiting`.
+ * The stage in which a request begins. `abandoned` is an earlier removal that still runs although its caller has given
+ * up, or null. If the new request removes every member that `abandoned` demotes, it takes over the stage of
+ * `abandoned`. Otherwise it begins at `waiting`.
  */
 function firstStage(changes: readonly MembershipChange[], abandoned: Running | null): Stage {
   const leaving = abandoned === null ? [] : leavingIn(abandoned.stage);

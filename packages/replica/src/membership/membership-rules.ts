@@ -132,8 +132,9 @@ function addMember(
       `a cluster has at most ${limits.votersMax} voters: remove one first, or add a learner`,
     );
   }
-  // In release 0.4.0 and earlier, an interrupted removal could leave more learners than the limit allows. So accept as
-  // many learners as there were before this change. Otherwise none of them could be replaced.
+  // A cluster may already have more learners than the limit allows: in release 0.4.0 and earlier, an interrupted
+  // removal could leave extra ones. So allow as many learners as there were before this change. Otherwise even a
+  // request that removes one learner and adds its replacement would be refused.
   const before =
     configuration.learners.length - configuration.addresses.filter((one) => one.becomesVoter === true).length;
   if (!becomesVoter && draft.learners.size - waiting >= Math.max(limits.learnersMax, before)) {

@@ -124,9 +124,9 @@ export class Membership implements Feature {
    */
   updatePeers(): void {
     const { core, memberId } = this.#driver;
-    // A member that has just joined may not have its peers in its log yet, so start with `#joinedPeers`. If the
-    // member has been removed since it joined, the leader never connects to it. The member then learns of the removal
-    // only by connecting to those peers.
+    // A member that has just joined may not have its peers in its log yet, so start with the peers that it was told of
+    // when it joined. Without them, it would depend on the leader to connect first. If the member has been removed in
+    // the meantime, the leader never does, and the member would never learn of its removal.
     const peers = new Map(this.#isBehind ? this.#joinedPeers.map((peer) => [peer.id, peer]) : []);
     // If a member's address differs between configurations, the committed address wins. A leader that changes its own
     // address needs the responses at its old address until the change is committed.
@@ -161,10 +161,11 @@ export class Membership implements Feature {
    * the removal:
    *
    * - The other members in the last committed configuration.
-   * - The voters of the newest configuration in the log, if this member is not one of them. This group is needed
-   *   because members that were removed together with this one may not know of the removal.
+   * - The voters of the newest configuration in the log, if this member is not one of them. The first group alone is
+   *   not enough: most of it may have been removed together with this member, and never have learned of the removal.
    *
-   * After `silenceMs`, unreachable peers are left out of both groups, because they may be gone for good.
+   * From `silenceMs` after the first report on, a peer that has neither reported the removal nor sent a message within
+   * an election timeout is left out of both groups, because it may be gone for good.
    */
   turnedAway(by: MemberId, asOf: LogIndex): void {
     const nowMs = this.#driver.clock.monotonicMs();
@@ -196,14 +197,15 @@ export class Membership implements Feature {
   }
 
   /**
-   * Called with a message that failed validation. Stops this member if the message shows that the member has lost
-   * data, which is so if both of these hold:
+   * Called with a message that failed validation. Stops this member if the message shows that the member has lost data,
+   * which is so if both of these hold:
    *
    * - The data directory is new: the member has not yet announced its start to the cluster (`unpublished`).
    * - The message is a heartbeat whose commit index is beyond the end of this member's log.
    *
-   * A leader never sends a commit index beyond the entries that the receiver has acknowledged. So this member has run
-   * before with other data, even if the cluster never recorded that start, and has forgotten its votes as well.
+   * The commit index in a heartbeat never exceeds the last entry that the receiver has acknowledged. So this member
+   * once acknowledged entries that it no longer has: it has run before with another directory, even if the cluster
+   * never recorded that start. It has then lost its votes as well.
    */
   refused(message: Message): void {
     const { core, options } = this.#driver;
@@ -320,12 +322,12 @@ export class Membership implements Feature {
   }
 
   /**
-   * A log index at which this member is known to have belonged to the cluster. It is the higher of `#joinedAt` and
-   * the index of the first configuration in the log that lists this member.
+   * A log index at which this member is known to have belonged to the cluster. It is the higher of `#joinedAt` and the
+   * index of the first configuration in the log that lists this member. Ids are never reused, so a committed
+   * configuration that comes after this index and lacks the member proves a removal.
    *
-   * Ids are never reused, so a committed configuration that comes after this index and lacks the member proves a
-   * removal. The *last* configuration that lists the member could hide a removal: it may be an uncommitted entry with
-   * a higher index than the removal.
+   * The *last* configuration that lists the member would not do. This log may hold such a configuration at index 12,
+   * never committed, while the cluster has committed the removal at index 10. The removal would then look outdated.
    */
   get #knownAt(): number {
     const { configurations } = this.#driver.core.state;

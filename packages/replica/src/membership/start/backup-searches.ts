@@ -30,8 +30,8 @@ export class BackupSearches implements Disposable {
 
   /**
    * Starts the searches, and waits for their results for at most `roundMs`. Unfinished searches continue in the
-   * background. The wait is short because the caller then decides whether to bootstrap, using answers that the peers
-   * gave before this call. Those answers must still be recent.
+   * background. The caller asks the peers before this call, and decides after it whether to bootstrap. After a longer
+   * wait, that decision would rest on outdated answers.
    */
   async begin(guard: BootstrapGuard | undefined): Promise<void> {
     this.#searches = [];

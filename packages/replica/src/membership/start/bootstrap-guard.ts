@@ -102,8 +102,9 @@ export class BootstrapGuard {
    * Called when the member bootstraps. `passed` has the backup searches that found nothing or timed out. Logs each
    * timeout, and prepares the `BootstrapNote` that `watch` writes.
    *
-   * If `passed` is empty, no note is prepared, and this member will not search the bucket in the background. If there
-   * is a bucket to search, the initial members that decided to bootstrap keep searching it.
+   * `passed` can be empty: there may be nothing to search, or peers may already run the cluster, so that this member
+   * does not depend on a search of its own. No note is prepared then, and this member will not search the bucket in the
+   * background. That is left to the members that searched it before they bootstrapped.
    */
   bootstraps(passed: readonly SearchFacts[]): void {
     for (const { source, failure, silentMs } of passed.filter(({ answer }) => answer === null)) {
@@ -153,13 +154,14 @@ export class BootstrapGuard {
   #newNote(passed: readonly SearchFacts[]): BootstrapNote {
     const bucket = passed.find(({ option }) => option === 'backup-url');
     return {
-      // Date the bootstrap back to when the searches began. A backup that was written after that time then counts as
-      // the backup of some other running cluster, and not as data that this cluster has lost.
+      // Record the time at which the searches began as the time of the bootstrap. Only a backup from before this time
+      // can raise the alarm. A later one was written while this member was already searching, so it is taken for the
+      // backup of another running cluster, and not for data that this cluster has lost.
       bootstrappedMs: Math.floor(this.options.clock.wallMs() - (passed[0]?.elapsedMs ?? 0)),
       watchesBucket: bucket !== undefined,
       // A backup that is found later may raise the alarm only if both of these hold:
-      // - This member's own search of every source allowed the bootstrap. Otherwise other members made that decision,
-      //   and they may have been started with `start-empty`.
+      // - This member's own search of every source found nothing or timed out. Otherwise it only followed peers that
+      //   had already bootstrapped, and they may have ignored the backup on purpose, with `start-empty`.
       // - Some search could have missed a backup: it timed out, or it read a folder, which looks empty if not mounted.
       raisesAlarm:
         passed.length === this.#sources.length &&
@@ -257,9 +259,9 @@ export class BootstrapGuard {
       }
       const backup = earlier ?? latest;
       if (backup === null) continue;
-      // `hasDefaultRetention` is used here only as a sign of how the cluster began: the flag is set only if the
-      // cluster version was raised before the first write. In such a cluster, every backup that contains writes
-      // carries the cluster's history id.
+      // Find out whether this cluster's own backups can be recognized by their history id. A cluster has such an id
+      // only from cluster version 5 on. `hasDefaultRetention` is set only if the cluster version was raised before the
+      // first write, so it also shows that the cluster has never backed up a write without the id.
       const marksOwnBackups = member.store.times.hasDefaultRetention;
       const decision = decideLateBackup({
         note,

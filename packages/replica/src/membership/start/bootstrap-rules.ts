@@ -28,8 +28,8 @@ export function bootstrapIfAllAgree(facts: StartFacts, latestIndex: number): Sta
   const { ids, heardOf, asked } = facts;
   const keepWaiting = waitToBootstrap(facts);
 
-  // Prevent split brain: require every initial member, not only a quorum. Wiped members can be a quorum, while an unreachable
-  // member still has the data of the first cluster.
+  // Prevent split brain: require every initial member, not only a quorum. If two of three members are wiped and the
+  // third is unreachable, the two would otherwise bootstrap a second cluster while the third still has the data.
   const peers = answersOfOthers(facts).map((each) => ({
     url: each.url,
     obstacle: obstacleToBootstrap(each, ids.clusterId),
@@ -48,8 +48,8 @@ export function bootstrapIfAllAgree(facts: StartFacts, latestIndex: number): Sta
   }
   if (!hasBegun(facts, runningOf(asked))) return bootstrapUnlessBackedUp(facts, hasListened(facts));
   // Peers already run the cluster, and they searched for a backup before they bootstrapped. So this member needs no
-  // search. It also clears `refusedInRound`, which would otherwise make it refuse with `backup-exists` a few rounds
-  // later.
+  // search. It may have found a backup in an earlier round, though, and begun the countdown to a refusal with
+  // `backup-exists`. Clearing `refusedInRound` stops that countdown.
   return hasListened(facts) ? bootstrap(facts) : wait(null, { refusedInRound: null });
 }
 

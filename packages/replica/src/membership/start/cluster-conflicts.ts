@@ -78,9 +78,11 @@ function findOtherTimeline(
   if (formerOwner === null) return null;
   const { history: own, keptEntry, unpublished } = formerOwner;
   if (own === undefined) {
-    // The old data has no history id to compare. If the cluster has one, join only if the directory is known to hold
-    // nothing of value: its member has never announced its start to a cluster, and the directory was not restored from
-    // a backup.
+    // The unusable data has no history id, so its timeline cannot be compared with the cluster's. Allow the join in two
+    // cases only:
+    // - The directory holds nothing of value: its member has never announced its start to a cluster, and it was not
+    //   restored from a backup.
+    // - No peer has a committed history id either.
     const isBlank = unpublished === true && !hasRestoredState(formerOwner);
     const named = claims.find(({ history }) => history.isCommitted);
     if (isBlank || named === undefined) return null;
@@ -104,10 +106,12 @@ function findOtherTimeline(
 }
 
 /**
- * Returns a decision to refuse or to wait if the peers may lack the last committed entry of the unusable data, and
- * otherwise null. Equal history ids do not prove that the peers have that entry. Members that are restarted on old
- * copies of their directories keep their history id, but write different entries from there on: a second branch of
- * the timeline. The unusable data may then hold the only copy of some writes.
+ * Checks that the peers have the last committed entry of the unusable data. Waits until some peer has committed up to
+ * that entry's index, and refuses if that peer is known to have a different entry there. Otherwise returns null.
+ *
+ * Equal history ids do not prove that the peers have the entry. Members that are restarted on old copies of their
+ * directories keep their history id, but write different entries from there on. The unusable data may then hold the
+ * only copy of some writes.
  */
 function findOtherBranch(
   claims: readonly { readonly url: string; readonly history: HistoryClaim }[],

@@ -140,8 +140,9 @@ function decideWithUnusableData(facts: StartFacts, formerOwner: FormerOwner | nu
   if (restored?.obstacles.length === 0) return { kind: 'join', joined: restored.joined };
   if (restored !== null && !hasAnyMemberRun(running)) return wait(restoredClusterIsIncomplete(restored));
 
-  // An admission request removes only the member at this process's peer URL. If the cluster lists the directory's
-  // former owner under another URL, that owner would stay a member although its data is gone. So wait for the operator.
+  // A request for a new id makes the cluster remove only the member at this process's peer URL. If the cluster lists
+  // the directory's former owner under another URL, that owner would stay a member although its data is gone. So wait
+  // until the operator corrects the URL or removes that member.
   const own = findOwn(latest, peerUrl);
   const formerEntry = latest.committed.configuration.addresses.find(({ id }) => id === formerOwner?.memberId);
   if (formerEntry !== undefined && formerEntry.id !== own?.address.id) {
@@ -200,8 +201,8 @@ function decideNew(facts: StartFacts): StartDecision {
     }
     const { committed, isIncomplete, clusterId, history } = each.description;
     if (committed !== null || !isIncomplete || clusterId === ids.clusterId) continue;
-    // This peer has data of another cluster, but reports no configuration. If it reports a `history`, it has only just
-    // joined that cluster and will soon report the configuration, so wait.
+    // This peer has data of another cluster, but reports no configuration. If it reports a timeline (`history`), it has
+    // only just joined that cluster, so wait until it has the configuration. Otherwise refuse to bootstrap.
     return history === undefined ? refuseSecondCluster(facts, each.url) : keepWaiting(stillReading(each.url));
   }
 
@@ -238,7 +239,10 @@ function decideNewBesideCluster(
   return joinIfConfirmed(facts, { own, latest, running }, keepWaiting);
 }
 
-/** The directory is empty, and the operator says that a cluster has added this member. It never bootstraps or requests admission. */
+/**
+ * The directory is empty, and the operator says that a cluster has added this member. The process never bootstraps, and
+ * never asks the cluster to add it.
+ */
 function decideExisting(facts: StartFacts): StartDecision {
   const { asked, others, name, peerUrl } = facts;
   if (others.length === 0) {
@@ -345,10 +349,11 @@ function mayHaveRun(own: OwnEntry, running: readonly Running[]): boolean {
 }
 
 /**
- * Whether the id at this URL may have been granted to an earlier process. Such a process may have acknowledged
- * entries before the cluster recorded its start. True if both of these hold:
+ * Whether the cluster may have granted the id at this URL to an earlier process. That process may have acknowledged
+ * entries, and lost them, before the cluster recorded its start, so the id is not safe to reuse. True if both of these
+ * hold:
  *
- * - The cluster lists the member with a name. Every admission request sets a name.
+ * - The cluster lists the member with a name. A process that asks to be added always gives its name.
  * - The id is not the one that this process was granted (`admittedAs`).
  */
 function isAdmissionOfOtherProcess({ address }: OwnEntry, { admittedAs }: StartFacts): boolean {

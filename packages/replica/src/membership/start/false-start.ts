@@ -32,9 +32,12 @@ export function isFalseStart(facts: FalseStartFacts): boolean {
 }
 
 /**
- * Whether deleting the directory loses no data, judging by one peer's answer. A member may have acknowledged writes,
- * and then crashed before it announced its start. So a directory that may hold data is deleted only if the peer has the
- * same cluster id and timeline (history id): that cluster has all of those writes.
+ * Whether deleting the directory loses no data, judging by one peer's answer. Even a member that never announced its
+ * start may have acknowledged writes before it crashed. Those writes are safe only if the peer belongs to the cluster
+ * that committed them. So both of these must hold:
+ *
+ * - If the directory may hold data (a used log, or a restored state), the peer has the same cluster id.
+ * - If the directory has a history id, which identifies one bootstrap, restore or recovery, the peer has the same.
  */
 function losesNoData({ identity, isLogUnused }: FalseStartFacts, peer: Description): boolean {
   const mayHoldData = !isLogUnused || sourcesOf(identity) !== null;

@@ -26,8 +26,8 @@ export function joinIfConfirmed(
     const reason = advice`the member at this URL was added as ${addedAs}, and this is ${name}: start it with ${flags({ name: addedAs })}`;
     return refuse('not-added', reason);
   }
-  // Prevent amnesia by requiring a majority of the voters. A single peer may lag behind, and not know that this
-  // member has run, voted and then lost its data.
+  // Require a majority of the voters. A single peer may lag behind, and not know that this member has run, voted and
+  // then lost its data. Under its old id, the member could then vote twice in one term.
   const { voters, addresses } = latest.committed.configuration;
   const confirms = ({ id: voter, peerUrls }: MemberAddress): boolean => {
     const answer = running.find(({ url, memberId }) => memberId === voter || hasUrl(peerUrls, url));
@@ -68,13 +68,12 @@ export function findRestoredIdentity(
   const own = findOwn(peer, peerUrl);
   if (own?.address.name !== name) return null;
 
-  // Prevent amnesia (running under an id whose votes and entries were lost). All of these must hold for every running
-  // peer:
+  // Never run under an id whose votes and entries were lost. All of these must hold for every running peer:
   // - The peer does not know the id to have run.
   // - The peer lists the id at this process's URL.
-  // - The id is an initial member's: either it is derived from `initial-cluster`, or the peer still has the bootstrap
-  //   configuration (`bootstrapIndex`). Testing only the index would be too strict. A configuration that was loaded
-  //   from a snapshot has the snapshot's index, even if the members never changed.
+  // - The id is an initial member's. Either of two signs shows that: the id is derived from `initial-cluster`, or the
+  //   peer's configuration is still at `bootstrapIndex`. The second sign alone would miss some initial members: a
+  //   configuration that was loaded from a snapshot has the snapshot's index, even if the members never changed.
   const { id } = own.address;
   const isUnusedInitialMemberFor = (each: Running): boolean =>
     !each.started.includes(id) &&

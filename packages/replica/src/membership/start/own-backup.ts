@@ -10,8 +10,8 @@ export type BootstrapIds = {
 export type BackupQuery = {
   readonly initialMembers: BootstrapIds;
   /**
-   * Set if the cluster is already running. The search then ignores backups that began after the bootstrap or carry this
-   * history id.
+   * Set if the cluster is already running, so that the search ignores the cluster's own backups: those that began after
+   * `bootstrappedMs`, and those that carry `historyId`, the random id of this bootstrap.
    */
   readonly running?: { readonly bootstrappedMs: number; readonly historyId: bigint | undefined };
   /** The search considers only backup objects that were written before this wall-clock time. Default: `Infinity`. */

@@ -19,7 +19,10 @@ export interface StartPeers {
     readonly id: MemberId;
     /** The peer URLs of running members that have connected to this process and hold the cluster secret. */
     readonly greeters: ReadonlySet<string>;
-    /** The highest configuration index that a running member has announced when it connected. 0 if none has. */
+    /**
+     * A running member that connects to this process announces the log index of its committed configuration. This is
+     * the highest such index so far, or 0 if no member has connected.
+     */
     readonly heardOf: number;
   };
   /** Asks a peer to describe its cluster. Resolves within a timeout, and never rejects. */

@@ -112,9 +112,11 @@ class BucketScan {
       const segments = await this.list(prefix, parseObjectName, { after, max: segmentsMax });
       const { revision = emptyRevision } = this.#newestOf(segments) ?? snapshot ?? {};
       if (revision <= emptyRevision) continue;
-      // If the searching cluster is running, it may have uploaded these writes itself during this search. A cluster
-      // marks a chain as its own before it uploads a write to that chain, and `#chainsOf` leaves out the chains with
-      // the searching cluster's mark. So list the chains again, and count this chain only if it is still listed.
+      // If this member's cluster is already running, the chain may be its own, although `#chainsOf` listed it:
+      // 1. `#chainsOf` found no record that ties the chain to this cluster's history id, and so kept the chain.
+      // 2. The cluster then wrote that record, and uploaded its first writes to the chain.
+      // 3. The listing above saw those writes, which now look like lost data.
+      // The record is always written before the writes, so a second `#chainsOf` sees it and leaves the chain out.
       const stillCounts =
         this.#search.running === undefined ||
         (await this.#chainsOf(clusterId)).some((each) => each.chain === chain.chain);
@@ -134,7 +136,10 @@ class BucketScan {
     return false;
   }
 
-  /** The cluster's backup chains, newest first. If the searching cluster is running, its own chains are left out. */
+  /**
+   * The backup chains of `clusterId`, newest first. If this member's cluster is already running, the chains that it may
+   * have written are left out: those that began after its bootstrap, and those recorded with its history id.
+   */
   async #chainsOf(clusterId: bigint): Promise<readonly ChainId[]> {
     const prefix = clusterPrefix(clusterId);
     const folders = await this.list(prefix, (name) => name.slice(prefix.length, -1), { folders: true });

@@ -29,10 +29,12 @@ export function wait(reason: Wording | null, remember: Partial<StartMemory> = {}
 }
 
 /**
- * Returns the wait function for a member that might bootstrap. Such a member waits without a limit, with one
- * exception. `refusedInRound` is the round in which the member saw that all initial members are empty although a
- * backup exists. `refusalRounds` rounds later the member refuses with `backup-exists`, whatever it is waiting for by
- * then. Otherwise it could wait for ever for peers that have already refused and stopped.
+ * Returns the wait function for a member that might bootstrap. Such a member waits without a limit, with one exception:
+ *
+ * 1. In the round `refusedInRound`, the member sees that all initial members are empty although a backup exists.
+ * 2. Its peers see the same, refuse to start, and stop answering.
+ * 3. The member would now wait for those peers for ever. So `refusalRounds` rounds after step 1, it refuses with
+ *    `backup-exists`, whatever it is waiting for by then.
  */
 export function waitToBootstrap(
   facts: StartFacts,

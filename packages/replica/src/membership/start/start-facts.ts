@@ -72,7 +72,10 @@ export type StartMemory = {
    * bootstrapping.
    */
   readonly isAdded: boolean;
-  /** The first round in which all initial members were found empty although their cluster has a backup. */
+  /**
+   * The first round in which all initial members were found empty although their cluster has a backup, or null. A few
+   * rounds later, the process refuses to start with `backup-exists` (see `waitToBootstrap`).
+   */
   readonly refusedInRound: number | null;
 };
 
@@ -103,7 +106,10 @@ export type StartFacts = StartSettings &
     readonly asked: readonly Asked[];
     /** The answer from this member's own peer URL. Null if this process answered itself, or if the URL was not asked. */
     readonly atOwnUrl: Asked | null;
-    /** The highest configuration index that a running member has announced when it connected to this process. */
+    /**
+     * A running member that connects to this process announces the log index of its committed configuration. This is
+     * the highest such index so far, or 0 if no member has connected.
+     */
     readonly heardOf: number;
     /** Null until the searches have begun. Empty if there is nothing to search. */
     readonly searches: readonly SearchFacts[] | null;
@@ -119,8 +125,9 @@ export type StartFacts = StartSettings &
 export type LateFacts = {
   readonly note: BootstrapNote;
   /**
-   * Whether the running cluster has put its history id on every backup of its own that contains writes. If so, a backup
-   * without that id is certainly of another timeline.
+   * Whether the running cluster can recognize its own backups. True if it has never backed up a write without its
+   * history id, the random id of its bootstrap. A backup that has writes but lacks this id then certainly holds other
+   * data.
    */
   readonly marksOwnBackups: boolean;
   readonly backup: OwnBackup;

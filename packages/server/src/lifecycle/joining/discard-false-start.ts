@@ -15,7 +15,8 @@ export type FalseStartOptions = Pick<AskOptions, 'links' | 'clock' | 'logger' | 
 const answerTimeoutMs = 2_000;
 
 /**
- * Deletes the data directory if `isFalseStart` finds that it is left over from a refused start. Rejects with a
+ * Deletes the data directory if it is left over from a false start: a wiped member created it under its old id, was
+ * stopped by its peers, and has since been added again under a new id (see `isFalseStart`). Rejects with a
  * StorageError.
  */
 export async function discardFalseStart(options: FalseStartOptions): Promise<void> {

@@ -20,9 +20,10 @@ type LoneStartOptions = Pick<
   readonly configuration: ServerConfiguration;
   readonly fileSystem: FileSystem;
   /**
-   * Whether the member is embedded in a program. An embedded member without a cluster secret is checked more
-   * strictly, because its program can correct `initial-cluster`. The stricter check also refuses two kinds of lone
-   * member that may otherwise start: a recovered member, and the last remaining member of a larger cluster.
+   * Whether the member is embedded in a program. A member that is alone in its cluster may normally start with others
+   * in `initial-cluster` if it was recovered with `force-new-cluster`, or is the last remaining member of a larger
+   * cluster. An embedded member without a cluster secret gets a stricter check without these exceptions, because its
+   * program can correct `initial-cluster`.
    */
   readonly isEmbedded?: boolean | undefined;
 };
@@ -34,10 +35,10 @@ type LoneStartOptions = Pick<
 const warningMs = 2_000;
 
 /**
- * Prevents split brain: rejects with `runs-alone` if a member that has run alone now lists other members, unless the
- * listed members will join its cluster (`willJoin`). They would otherwise bootstrap a second cluster, and clients
- * would mistake the two clusters for one. The last remaining member of a larger cluster may start (but see
- * `isEmbedded`). Writes nothing to the disk.
+ * Prevents split brain when a member has run as a cluster of one, and `initial-cluster` now lists other members. Those
+ * members could bootstrap a second cluster, and clients would mistake the two clusters for one. So this function
+ * rejects with `runs-alone`, unless the listed members will join this member's cluster (`willJoin`). The last remaining
+ * member of a larger cluster may start (but see `isEmbedded`). Writes nothing to the disk.
  */
 export async function refuseLoneStart(identity: Identity, options: LoneStartOptions): Promise<void> {
   const { name, dataDir, initialCluster, discovery } = options.configuration;

@@ -17,9 +17,9 @@ type Options = Omit<BootstrapOrJoinOptions, 'configuration'> & {
  * Like `bootstrapOrJoin`, for a data directory in which a restore did not finish. The caller must have locked the
  * directory.
  *
- * The member may join a running cluster, because that cluster has the data. It may bootstrap only with `start-empty`.
- * Without that option it rejects with `backup-exists`, so that a program which reacts to this code by restoring its
- * backup repeats the restore. The files of the unfinished restore are deleted only if the member starts.
+ * The member may join a running cluster, because that cluster has the data. It may bootstrap an empty cluster only with
+ * `start-empty`, and otherwise rejects with `backup-exists`. A program that restores its backup whenever it gets this
+ * code thus repeats the unfinished restore. The files of that restore are deleted only if the member starts.
  */
 export async function startAfterUnfinishedRestore(options: Options): Promise<Joined | null> {
   const { configuration, fileSystem, logger } = options;

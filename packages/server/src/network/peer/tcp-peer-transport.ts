@@ -92,7 +92,9 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #unconfirmed = new Map<MemberId, Set<InboundConnection>>();
   /** The traffic of earlier connections from each peer. */
   readonly #pastInbound = new Map<MemberId, Traffic>();
-  /** Peers with which a connection has been established, and which `#peerClosed` has not reported since. */
+  /**
+   * The peers that are believed to run. A new connection in either direction adds a peer, and `#peerClosed` removes it.
+   */
   readonly #running = new Set<MemberId>();
   /** Peers that a pending microtask will report as unreachable, each of them once. */
   readonly #unreachable = new Set<MemberId>();
@@ -325,9 +327,10 @@ export class TcpPeerTransport implements PeerTransport {
 
   /**
    * Asks the members in the log for their latest configuration, and connects to members that are new or have moved.
-   * Those members then connect back. Resolves with false if no answer has a newer configuration than this member's.
-   * Resolves with true if an answer has one, or if the search was skipped (`#isFindingMembers`) or the transport is
-   * closed.
+   * Those members then connect back. Resolves with whether this member's configuration may be outdated:
+   *
+   * - False if the members were asked, and none has reported a newer configuration.
+   * - True if one has, if the search was skipped (`#isFindingMembers`), or if the transport is closed.
    */
   async #findMembers(): Promise<boolean> {
     if (this.#isFindingMembers || this.#closed) return true;
@@ -372,9 +375,14 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Confirms that a caller is the peer that it claims to be. Each peer may have one inbound connection. A new connection
-   * replaces the old one if that is dead, as after the loss of the peer's host. If the old connection still answers, two
-   * processes are running as the same member, and the new connection is refused.
+   * Decides whether to accept a connection whose caller claims to be the peer `from`. Resolves with the refusal, or
+   * with null to accept.
+   *
+   * 1. Asks that peer, at its known URLs, whether it has sent this `greeting`, the random number in the caller's Hello.
+   *    Refuses unless the peer says yes.
+   * 2. If the peer already has an inbound connection, probes that one. If it still answers, two processes are running
+   *    as the same member, and the new connection is refused. If it is dead, as after the loss of the peer's host, the
+   *    new connection may replace it.
    */
   async #admit(
     from: MemberId,
