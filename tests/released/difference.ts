@@ -55,7 +55,9 @@ function textOfTest(text: string, name: string): string {
   if (start === -1) return '';
   const indentation = text.slice(text.lastIndexOf('\n', start) + 1, start);
   const end = text.indexOf(`\n${indentation}});`, start);
-  return end === -1 ? '' : text.slice(start, end);
+  // A test whose body is one call, such as `withTestCluster(...)`, ends differently.
+  const callEnd = end === -1 ? text.indexOf(`\n${indentation}  }));`, start) : end;
+  return callEnd === -1 ? '' : text.slice(start, callEnd);
 }
 
 /** Finds a test in a loop, whose name is a template with one placeholder. Returns -1 if none fits the name. */
