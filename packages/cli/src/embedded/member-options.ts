@@ -164,8 +164,8 @@ export type RestoredMoment = {
    */
   readonly time: Date;
   /**
-   * Identifies the restored point exactly. Pass it to `restoreMemberAt` to restore further members to the same point.
-   * Further members need not be restored: they can also join with an empty `dataDir`.
+   * The exact point that was restored. To add another member, either pass this to `restoreMemberAt`, or let that member
+   * join with an empty `dataDir`.
    */
   readonly sameMoment: BackupMoment;
 };

@@ -32,7 +32,7 @@ const notConnected: UnaryResult = {
   failure: unsent({ reason: 'no connection in time', code: 'unavailable' }),
 };
 
-/** Makes single attempts, and reports their results to the trackers of endpoint health and of the leader. */
+/** Sends one attempt of a call to one endpoint, and reports the result to `HealthTracker` and `LeaderTracker`. */
 export class Sender implements LegSender {
   readonly settings: Settings;
   readonly endpoints: EndpointSet;

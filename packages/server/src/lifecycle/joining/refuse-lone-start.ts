@@ -37,8 +37,10 @@ const warningMs = 2_000;
 /**
  * Prevents split brain when a member has run as a cluster of one, and `initial-cluster` now lists other members. Those
  * members could bootstrap a second cluster, and clients would mistake the two clusters for one. So this function
- * rejects with `runs-alone`, unless the listed members will join this member's cluster (`willJoin`). The last remaining
- * member of a larger cluster may start (but see `isEmbedded`). Writes nothing to the disk.
+ * rejects with `runs-alone`, unless the listed members will join this member's cluster (`willJoin`).
+ *
+ * A member that is alone because its cluster has shrunk is exempt, unless it is embedded and has no cluster secret. This
+ * function writes nothing to the disk.
  */
 export async function refuseLoneStart(identity: Identity, options: LoneStartOptions): Promise<void> {
   const { name, dataDir, initialCluster, discovery } = options.configuration;
