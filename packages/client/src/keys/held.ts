@@ -39,7 +39,10 @@ export function toWriteOptions({ timeoutMs, signal, held }: WriteOptions): Write
   return { ...(timeoutMs === undefined ? {} : { timeoutMs }), signal, ...(held && { held }) };
 }
 
-/** Returns a function that makes the options for each of several requests, so that they share one deadline. */
+/**
+ * Gives several requests one shared deadline. Call the returned function before each request to get the request's
+ * options, in which `timeoutMs` is the time left until the deadline.
+ */
 export function sharedLimit(
   { settings }: Caller,
   options: WriteOptions,
@@ -56,8 +59,9 @@ export function sharedLimit(
  * Sends the write transaction `plain` with `held` as an extra condition. Resolves to the answer that `plain` alone
  * would have got, or rejects with `not-owner` if the condition `held` is false.
  *
- * The check and the write are one request, and no `await` comes before `caller.write`. So the request is ordered among
- * the client's other writes by the time of this call. The client session deduplicates its retries, as for any write.
+ * The check and the write are one request, and no `await` comes before `caller.write`. So the request takes its
+ * position in the order of the client's writes at the moment this function is called. The client session deduplicates
+ * retries of the request, as for any write.
  */
 export async function sendIfHeld(
   caller: Caller,
@@ -65,8 +69,8 @@ export async function sendIfHeld(
   held: Comparison,
   options: CallOptions,
 ): Promise<TxnResponse> {
-  // A failed transaction does not report which condition was false, so nest the caller's conditions in an inner
-  // transaction.
+  // A failed transaction does not report which condition was false. So if `plain` has conditions or an `else` list of
+  // its own, make `plain` an inner transaction. The outer transaction then fails only if `held` is false.
   const isNested = plain.compare.length + plain.failure.length > 0;
   const request: TxnRequest = {
     compare: [held.wire],

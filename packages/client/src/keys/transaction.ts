@@ -47,7 +47,7 @@ export class Transaction {
     failure: [] as Operation[],
   };
 
-  /** `QuorateClient.transaction` calls it. */
+  /** `QuorateClient.transaction` calls this constructor. */
   constructor(caller: Caller) {
     this.#caller = caller;
   }
@@ -59,8 +59,9 @@ export class Transaction {
   }
 
   /** Adds operations that run if all conditions are true. */
-  // The name comes from etcd's clients. It makes `await transaction`, without `commit`, call this method with two
-  // functions. The check below turns that mistake into an error.
+  // The name `then` comes from etcd's clients. Because of that name, JavaScript treats a transaction as a promise:
+  // `await transaction`, without `commit`, calls this method with two functions. The check below turns that mistake
+  // into an error.
   // oxlint-disable-next-line unicorn/no-thenable
   then(...operations: readonly Operation[]): this {
     if (operations.some((each) => typeof each === 'function')) {
@@ -100,8 +101,10 @@ export class Transaction {
 }
 
 /**
- * Sends a transaction. With `held`, it writes only while that lock or leadership is held. Do not pass `held` together
- * with `call.readIn` (the guard against committing to a restored cluster), because `readIn` is then ignored.
+ * Sends a transaction. With `held`, the transaction writes only while that lock or leadership is held.
+ *
+ * `call.readIn` prevents a commit to a cluster that was restored after the transaction's reads. Do not pass it together
+ * with `held`, because `readIn` is then ignored.
  */
 export function sendTransaction(
   caller: Caller,
@@ -115,9 +118,9 @@ export function sendTransaction(
     : caller.call({ ...call, method: kvService.methods.txn, to: 'leader' }, options);
   return answered.then(toTransactionResult, (error: unknown) => {
     addRefusedKey(error, request);
-    // A server that does not know Quorate's own operations (increment, and put with a TTL) answers `key-not-found`.
-    // Report that as unsupported, unless the transaction has a put with `keepLease`, which is the only other cause of
-    // that error.
+    // A server that does not know Quorate's own operations (increment, and put with a TTL) answers them with
+    // `key-not-found`. Report that error as an unsupported operation. The only other cause of `key-not-found` is a put
+    // with `keepLease`, so leave the error unchanged if the transaction has such a put.
     if (has(request, isOwn) && !has(request, keepsLease)) rejectAsUnsupported(error);
     throw error;
   });
@@ -125,8 +128,8 @@ export function sendTransaction(
 
 /** Whether a comparison is true now. */
 export async function holds(caller: Caller, comparison: Comparison, call: CallOptions): Promise<boolean> {
-  // Include a read operation. A member would answer a transaction that has only comparisons from its local state, which
-  // may be stale.
+  // Include a read operation, to make the check linearizable. If the transaction had only comparisons, a member would
+  // answer from its local state, which may be stale.
   const read = operation.range(fromWireRange(comparison.wire), { countOnly: true });
   const { request } = toTxnRequest({ conditions: [comparison], success: [read] });
   return (await sendTransaction(caller, { request, kind: 'read' }, call)).succeeded;

@@ -17,7 +17,7 @@ export type UserOptions = {
 /** Exchanges a name and a password for a token. Resolves to null if authentication is off. */
 export type Authenticate = (name: string, password: string) => Promise<string | null>;
 
-/** How many times a call or a stream logs in again after its token is refused, before it fails. */
+/** How many times a call or a stream may log in again after a refused token. One more refusal is then an error. */
 export const loginsMax = 4;
 
 /** Keeps the token of the client's user. All calls share one login. */

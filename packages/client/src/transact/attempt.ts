@@ -43,7 +43,10 @@ export class Attempt {
   readonly #revisions = new Map<string, RevisionCondition>();
   #pendingReads = 0;
   #hasEnded = false;
-  /** Whether `tx` was still in use after the function returned. Committing would then lose some of its writes. */
+  /**
+   * Whether the callback returned while it was still using `tx`, for example with a read pending. A commit could then
+   * lack some of the callback's writes.
+   */
   #isUnfinished = false;
 
   constructor(snapshot: SnapshotReader, clock: Clock) {
@@ -82,9 +85,9 @@ export class Attempt {
   /** Makes the whole commit depend on the `ifRevision` of a write to `key`. Call it before that write. */
   requireRevision(key: Uint8Array, options: RevisionOptions | null): void {
     const revision = requiredRevision(options);
-    // This attempt's own writes have no revision until the commit, so `tx.get` returns them with revision 0. For a key
-    // that the attempt has already written, `ifRevision: 0` matches that revision, and does not mean that the key must
-    // be missing. So add no condition.
+    // Add no condition for `ifRevision: 0` on a key that this attempt has already written. Normally 0 means that the
+    // key must be missing. But the attempt's own writes have no revision until the commit, so `tx.get` returns them
+    // with revision 0. Here the 0 refers to the attempt's own write, and therefore matches.
     if (revision === undefined || (revision === 0 && this.#writes.get(key) !== undefined)) return;
     this.#revisions.set(`${revision} ${toKeyText(key)}`, { key, revision });
   }
@@ -92,10 +95,11 @@ export class Attempt {
   /**
    * The `ifRevision` conditions that the commit must check in addition to the read set.
    *
-   * A condition is left out if this attempt has read the key and found the required revision. The commit's check of
-   * that read covers the condition. If the key changes before the commit, the transaction then retries as after any
-   * conflict, instead of rejecting at once. A retry can succeed, because the callback may take its `ifRevision` from
-   * the read.
+   * A condition is left out if this attempt has read the key and found the required revision. The commit already checks
+   * that the keys in the read set are unchanged, which covers the condition. If such a key changes before the commit,
+   * the transaction retries as after any conflict, whereas a failed `ifRevision` condition would reject it at once. The
+   * retry can succeed, because the callback may take its `ifRevision` from the entry that it reads, and then passes the
+   * new revision.
    */
   revisionConditions(): readonly RevisionCondition[] {
     if (this.#revisions.size === 0) return [];

@@ -27,7 +27,7 @@ export type UnaryAttempt = {
   readonly body: Uint8Array;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
-  /** The id of a write in the client session, or null. */
+  /** For a write, the id that identifies it within the client session, so that retries are deduplicated. Or null. */
   readonly session: SessionStamp | null;
   /**
    * The request's type on the shared stream (`OperationStream`), where one message carries many requests. Null if the
@@ -35,8 +35,8 @@ export type UnaryAttempt = {
    */
   readonly operation: OperationMethod | null;
   /**
-   * If true, the request carries no particular cluster id or history id. The member at this endpoint then answers
-   * whichever cluster it belongs to. Default false.
+   * If true, the request does not name a cluster id or history id. The member at this endpoint then answers, no matter
+   * which cluster the member belongs to. Default false.
    */
   readonly isForAnyCluster?: boolean;
 };
@@ -69,8 +69,8 @@ export type ConnectResult = 'ready' | 'failed' | 'gave-up';
 export type MessageStream = {
   send(body: Uint8Array): void;
   /**
-   * Returns null if the stream can take a message now, and otherwise a promise to await first. If this method is absent,
-   * there is always room.
+   * Checks for backpressure. Returns null if the stream can take a message now. Otherwise returns a promise, which the
+   * sender awaits before it sends. A stream without this method can always take a message.
    */
   room?(): Promise<void> | null;
   /** Tells the server that no more messages follow. */
@@ -101,7 +101,10 @@ export function failedStream(failure: TransportFailure): MessageStream {
 export type MemberCondition = {
   /** The name to use for the endpoint in error messages, such as `member a`. */
   readonly member: string;
-  /** Why the member cannot serve. `cause` completes a sentence that starts with `member`. Null if no problem is known. */
+  /**
+   * Why the member cannot serve, or null if no problem is known. Error messages put `cause` after the field `member`,
+   * as in "member a" + "has stopped: ...".
+   */
   readonly trouble: {
     readonly cause: string;
     readonly hint: string;

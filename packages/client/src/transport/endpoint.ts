@@ -2,7 +2,10 @@ import { QuorateError } from '../quorate-error.ts';
 
 /** The address of a member's client port, or of a balancer in front of members. */
 export type Endpoint = {
-  /** `host:port`, as in messages and results. An IPv6 address is in brackets. For a Unix socket it is the URL. */
+  /**
+   * `host:port`, as error messages and results show it. An IPv6 address is in brackets. For a Unix socket, this is the
+   * socket's URL.
+   */
   readonly address: string;
   /** The host name or IP address, without brackets. `localhost` for a Unix socket. */
   readonly host: string;
@@ -63,8 +66,8 @@ export function formatEndpoint({ address, isSecure, path }: Endpoint): string {
 }
 
 /**
- * Parses a list of endpoints, or one string with commas between them, each like `parseEndpoint`. Throws
- * `invalid-argument`.
+ * Parses endpoints that are given as an array or as one comma-separated string. Each endpoint is parsed by
+ * `parseEndpoint`. Throws `invalid-argument`.
  */
 export function parseEndpoints(endpoints: string | readonly string[], isSecure = false): readonly Endpoint[] {
   const hint =

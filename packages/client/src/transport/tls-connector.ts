@@ -79,7 +79,8 @@ export class TlsConnector {
     const options: ConnectionOptions = {
       secureContext: this.#newestContext(),
       ALPNProtocols: ['h2'],
-      // SNI does not allow an IP address, although a member's certificate may be issued for one.
+      // Send the server name (SNI) only if it is a host name. A member's certificate may be issued for an IP address,
+      // but SNI does not allow IP addresses.
       ...(isIP(serverName) === 0 ? { servername: serverName.replace(/\.$/, '') } : {}),
       // Accept a certificate if either etcd's clients or Node.js would accept it.
       checkServerIdentity: (_host, certificate) =>
@@ -143,7 +144,10 @@ function partsOf(option: string, source: PemSource): Part[] {
   });
 }
 
-/** Unwraps a single item, because not every JavaScript runtime accepts an array here. */
+/**
+ * If `items` is a single string, returns that string instead of the array. Not every JavaScript runtime accepts an
+ * array for the TLS options `ca`, `cert` and `key`.
+ */
 function oneOrAll<Item>(items: (string | Item)[]): string | (string | Item)[] {
   return items.length === 1 && typeof items[0] === 'string' ? items[0] : items;
 }
@@ -206,8 +210,8 @@ function readBytes(title: string, path: string, isSecret: boolean): Uint8Array {
     return readFileSync(path);
   } catch (cause) {
     if (!existsSync(path)) {
-      // The "path" may really be a private key without its PEM header, which must not reach the logs. So omit both the
-      // path and the cause.
+      // With `isSecret`, the "path" may really be a private key without its PEM header, which must not reach the logs.
+      // So leave the path out of the message in that case. Never attach `cause`, because its message has the path too.
       const file = isSecret ? 'no such file' : `no file ${path}`;
       throw new QuorateError('invalid-argument', `${title} cannot be read: there is ${file}`, {
         hint: 'Give the path of a file, or PEM text with its header.',

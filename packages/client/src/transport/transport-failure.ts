@@ -65,8 +65,8 @@ export function refusalOf({
 }
 
 /**
- * How a member's error message begins when it refuses a request that names another cluster id or another history id. A
- * cluster gets a new history id with each bootstrap, restore or forced recovery.
+ * The start of the error message with which a member refuses a request whose cluster id or history id differs from the
+ * member's own. A cluster gets a new history id with each bootstrap, restore or forced recovery.
  */
 export const otherCluster = 'quorate: the member belongs to cluster';
 
@@ -79,8 +79,8 @@ function isForTimeline(message: string): boolean {
 }
 
 /**
- * The error messages with which a member demands a new token, or a first one. The member has not started the request in
- * that case.
+ * The error messages with which a member tells the client to log in, either again or for the first time. A member that
+ * answers with one of these messages has not started to execute the request.
  */
 export const loginWanted: readonly string[] = [
   'invalid auth token',

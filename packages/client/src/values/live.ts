@@ -80,8 +80,9 @@ export type Live<Current> = LiveState<Current> &
 
 const narrower = 'Give a longer prefix to client.values or client.liveMap.';
 /**
- * The error advice for the options `prefix`, `key`, `from` and `to`, which views and live maps do not support. These
- * options are refused, because ignoring them would give a program more keys than it asked for.
+ * The advice to show when a program passes the option `prefix`, `key`, `from` or `to` to a view (`client.values`) or a
+ * live map, which do not support them. These options are refused, because ignoring them would give a program more keys
+ * than it asked for.
  */
 export const insteadOfRange = { prefix: narrower, key: narrower, from: narrower, to: narrower };
 
@@ -93,7 +94,10 @@ const liveOptions = new OptionNames<LiveOptions>(
   },
 );
 
-/** Opens the live values and maps of a client. `surplus` is any extra argument after the options. */
+/**
+ * Opens the live values and maps of a client. In the methods, `surplus` is the argument that the program passed after
+ * the options, if any. It is passed on to the check of the options.
+ */
 export class LiveOpener<Value> {
   readonly #client: MirrorClient;
   readonly #caller: Caller;
@@ -119,8 +123,8 @@ export class LiveOpener<Value> {
     const bytes = new Uint8Array(toBytes(key));
     const name = decodeText(bytes).slice(prefix.length);
     const prefixMirror = await this.#follow({ range: { key: bytes }, nameOf: () => name }, options);
-    // Reject if the first value is invalid: there is no earlier valid value, and undefined would mean that the key does
-    // not exist.
+    // Reject if the key's value is invalid when the live value is opened. There is no earlier valid value to use as
+    // `current`, and undefined would mean that the key does not exist.
     const error = prefixMirror.mirror.errors.get(name);
     if (error === undefined) return toLive(prefixMirror, (values) => values.get(name));
     await prefixMirror.close();

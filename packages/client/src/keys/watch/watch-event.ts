@@ -15,7 +15,10 @@ export class WatchEvent {
   readonly type: 'put' | 'delete';
   /** The new state after a put. After a deletion it has only the key, and the deletion's revision as `modRevision`. */
   readonly entry: KeyValue;
-  /** The state before the change. Null if there was none, it is compacted, or `previous` was not set. */
+  /**
+   * The key's entry before the change. Null if the key did not exist, if that entry has been compacted, or if the watch
+   * was opened without the option `previous`.
+   */
   readonly previous: KeyValue | null;
 
   constructor(wire: Event) {

@@ -76,7 +76,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   #isEnded = false;
   #endsWithClient = false;
 
-  /** `QuorateClient.watch` calls it. */
+  /** `QuorateClient.watch` calls this constructor. */
   constructor(pool: WatchSource, target: Bytes | KeyRange, options: WatchOptions) {
     const { only, patienceMs = Number.POSITIVE_INFINITY } = options;
     const startRevision = natural('startRevision', options.startRevision);
@@ -120,13 +120,16 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     if (this.#ready === null) {
       this.#followSignal();
       this.#ready = this.#watcher.ready().catch((error: unknown) => this.#fail(error));
-      // The iteration gets the same error, so a program need not await this.
+      // Prevent an unhandled rejection. A program need not await `ready`, because the iteration throws the same error.
       this.#ready.catch(() => undefined);
     }
     return this.#ready;
   }
 
-  /** All changes up to this revision have been delivered, or are in the current batch. 0 before the watch is served. */
+  /**
+   * All changes up to this revision have been delivered, or are in the current batch. Initially it is `startRevision -
+   * 1`. Without `startRevision`, it is 0 until the client knows at which revision the watch starts.
+   */
   get revision(): number {
     return Math.max(this.#revision, this.#watcher.firstRevision - 1);
   }
@@ -149,8 +152,9 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   /**
    * Makes the iteration end normally, instead of throwing `client-closed`, when the client is closed.
    *
-   * Has no effect if the client is already closed. Otherwise a loop that opens a new watch whenever the previous watch
-   * ends would never get the error, and would run forever.
+   * If the client is already closed when you call this method, the iteration still throws `client-closed`. That error
+   * stops a loop that opens a new watch whenever the previous watch ends. Without the error, such a loop would run
+   * forever.
    */
   endWithClient(): this {
     this.#endsWithClient ||= !this.#caller.isClosed;
@@ -201,7 +205,10 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     throw withSubject(error, { operation: 'watch', ...keyOf(this.#target) });
   }
 
-  /** False if the watch has ended without an error. Throws `cancelled` or `client-closed`. */
+  /**
+   * Returns true while the watch is active, and false if it has ended without an error. Throws `cancelled` if the
+   * signal is aborted. Throws `client-closed` if the client is closed, unless `endWithClient` applies.
+   */
   #checkActive(): boolean {
     if (this.#isEnded) return false;
     if (this.#signal?.aborted === true) {
