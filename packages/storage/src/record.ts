@@ -103,8 +103,8 @@ export function recordBytes(payloadBytes: number): number {
 
 /**
  * Reads a record header into `record`. The header starts at position `at` in the buffer, and at position `offset` in
- * the segment. Returns false if the header has an unknown type, or a batch start beyond `offset`. The payload need
- * not be in the buffer yet.
+ * the segment. The payload need not be in the buffer yet. Returns false if the header cannot be valid: its type is
+ * unknown, or its `batchStart` (the offset at which the record's write began) is greater than `offset`.
  */
 export function readRecordHeader(record: RecordView, at: number, offset: number): boolean {
   const word = record.view.getUint32(at + 4, true);
@@ -127,8 +127,8 @@ export function recordCrc(bytes: Uint8Array, at: number, length: number, salt: n
 }
 
 /**
- * Returns `digest` extended by an intact record. A digest is a checksum over the records of one write. Pass 0 as
- * `digest` for the first record.
+ * Adds an intact record to a running `digest`, and returns the new digest. A digest is a checksum over the records of
+ * one write. Pass 0 as `digest` for the first record.
  */
 export function addToDigest(digest: number, record: RecordView): number {
   // Hash only the header: it contains the record's CRC, which already covers the payload.

@@ -7,8 +7,8 @@ import { ReplicaError } from '../replica-error.ts';
 /** The events of the persister. */
 export type PersisterEvents = {
   /**
-   * The write with the number `batch` and all earlier writes are durable, so `messages` may be sent. `batch` is null
-   * if only messages were queued.
+   * Called when the write with the number `batch` and all earlier writes are durable. `messages` may now be sent.
+   * `batch` is null if only messages were queued, and no write.
    */
   durable(batch: number | null, messages: readonly Message[]): void;
   /** The disk has failed. The current write may or may not be durable, so the member must stop. */
@@ -56,7 +56,7 @@ export class Persister {
     this.#events = events;
   }
 
-  /** The bytes of entries that are not durable yet. */
+  /** The bytes of command data in the entries that are queued or being written, and so are not durable yet. */
   get backlogBytes(): number {
     return this.#queuedBytes;
   }
@@ -68,7 +68,10 @@ export class Persister {
     return this.#queuedBytes > 0;
   }
 
-  /** Queues the writes of one output and the messages that depend on them. `flush` starts the write. */
+  /**
+   * Queues the disk writes of one output of the Raft core, and the messages that depend on those writes. Call `flush`
+   * to start writing.
+   */
   add(persist: Persist | null, messages: readonly Message[]): void {
     if (persist === null && messages.length === 0) {
       return;

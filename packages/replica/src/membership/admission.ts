@@ -7,9 +7,9 @@ export type Admission = {
   readonly name: string;
   readonly peerUrl: string;
   /**
-   * The id of the member at `peerUrl` whose data is lost, and which the new member replaces. Null if there is none. The
-   * URL alone would not be enough, because the new member takes it over: a delayed duplicate of the request would then
-   * remove the new member.
+   * The id of the member that the new member replaces, because that member has lost its data. Null if no member is
+   * replaced. The request names the old member by id, and not only by `peerUrl`, because the new member takes over that
+   * URL. With the URL alone, a delayed duplicate of the request would remove the new member.
    */
   readonly replaces: MemberId | null;
   /**

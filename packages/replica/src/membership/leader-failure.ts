@@ -10,8 +10,9 @@ export function leaderFailure(error: PeerCallError): ReplicaError {
     case 'refused': {
       const { code, message } = error.refusal ?? { code: '', message: error.message };
       const known = replicaErrorCodes.find((candidate): candidate is ReplicaErrorCode => candidate === code);
-      // A leader that is stopping has not begun the operation, so the caller may retry. The same is assumed if the
-      // refusal's code is not that of a ReplicaError.
+      // Report `not-leader`, which lets the caller retry, in two cases. A leader that refuses with `stopped` has not
+      // begun the operation. A leader that refuses with a code that is no ReplicaError code is assumed not to have
+      // begun it either.
       if (known === 'stopped' || known === undefined) {
         return new ReplicaError('not-leader', message);
       }
@@ -22,7 +23,8 @@ export function leaderFailure(error: PeerCallError): ReplicaError {
       return new ReplicaError('overloaded', error.message);
     case 'cancelled':
       return new ReplicaError('cancelled', error.message);
-    // A member that has just started may know the leader before it is connected to it.
+    // `not-connected` can occur just after a start: this member may learn who leads before it has a connection to that
+    // leader.
     case 'not-connected':
     case 'unreachable':
       return new ReplicaError('not-leader', error.message);

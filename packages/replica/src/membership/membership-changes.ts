@@ -51,7 +51,10 @@ type Stage =
        * step.
        */
       readonly leaving: readonly MemberId[];
-      /** Whether the entry is known to be committed. The log may be compacted past it afterwards. */
+      /**
+       * Whether the entry at `index` is known to be committed. This is remembered, because compaction may later remove
+       * the entry from the log.
+       */
       isCommitted: boolean;
     }
   /** The `leaving` members have been demoted to learners, and get time to finish their running requests. */
@@ -109,8 +112,9 @@ export class MembershipChanges {
    * Makes all of the changes, or none. Throws `change-running` if another request is running. A rejection with
    * `not-leader` means that the changes have not taken effect and never will, so they can be requested again.
    *
-   * A removal may still be in progress after its caller has given up (see `#abandon`). A new request that removes all
-   * of the members which that removal demotes continues the removal. Any other request cancels the removal.
+   * An earlier removal may still be in progress although its caller has given up (see `#abandon`). Such a removal is
+   * demoting some voters, or has demoted them. If the new request removes all of those members, it continues the
+   * earlier removal. Any other request cancels the earlier removal.
    */
   begin(changes: readonly MembershipChange[], call: Call): Promise<MembershipOutcome> {
     if (this.#running?.isAbandoned === false) {
@@ -285,9 +289,12 @@ export class MembershipChanges {
   }
 
   /**
-   * Advances a proposed change. Rejects the request if `whyNotCommitted` finds that its entry is lost. Otherwise waits
-   * until the entry is committed and any joint phase is over. If the entry has only demoted voters that are to be
-   * removed, the stage `draining` then begins. If not, the change is complete, and the request resolves.
+   * Advances a change that has been proposed. Rejects the request if `whyNotCommitted` finds that the change's log
+   * entry is lost. Otherwise does nothing until the entry is committed and any joint phase is over. After that:
+   *
+   * - If the entry was the first step of a removal, which demotes the voters to be removed, the stage `draining`
+   *   begins.
+   * - Otherwise the change is complete, and the request resolves.
    */
   #conclude(
     running: Running,
@@ -305,8 +312,8 @@ export class MembershipChanges {
     const [settled, ...unsettled] = view.configurations;
     if (settled !== undefined && unsettled.length === 0 && !isJoint(settled.configuration)) {
       if (leaving.length > 0) {
-        // Wait for the demoted members only until a tick before the request's deadline. That leaves time to commit
-        // their removal, so that a request with a short timeout can still learn the outcome.
+        // End the wait for the demoted members at least one tick before the request's deadline. That tick leaves time
+        // to commit their removal, so even a caller with a short timeout can learn the outcome.
         const spareTicks = Math.floor((running.deadlineMs - this.#tickedMs) / this.#tickMs) - 1;
         running.stage = { kind: 'draining', index, leaving, ticksLeft: Math.min(lagTicksMax, spareTicks) };
         if (spareTicks <= 0) driver.wake();
@@ -318,10 +325,11 @@ export class MembershipChanges {
   }
 
   /**
-   * Rejects the request, because its caller has timed out or cancelled. If the request removes voters and their
-   * demotion is already proposed, the removal continues without the caller. A removal takes two commits, the demotion
-   * and the removal itself. If it were dropped halfway, a caller whose timeout is too short for both could never remove
-   * a voter.
+   * Rejects the request, because its caller has timed out or cancelled.
+   *
+   * Removing a voter takes two commits: first its demotion to a learner, then the removal itself. If the demotion is
+   * already proposed, the removal continues without the caller. If it were dropped halfway, a caller whose timeout is
+   * too short for both commits could never remove a voter.
    */
   #abandon(running: Running, error: ReplicaError): void {
     running.reject(error);
@@ -355,8 +363,8 @@ function firstStage(changes: readonly MembershipChange[], abandoned: Running | n
 }
 
 /**
- * Whether the plan gives one of the peer URLs of `member` to another member. `member` is then being replaced, and has
- * no running requests to wait for.
+ * Whether `member` is being replaced, which means that the plan gives one of its peer URLs to another member. A member
+ * that is being replaced has no running requests, so its removal need not wait for any.
  */
 function isSucceeded(member: MemberId, before: ClusterView, { configuration }: ChangePlan): boolean {
   const urls = before.configuration.addresses.find(({ id }) => id === member)?.peerUrls ?? [];
@@ -410,8 +418,8 @@ function isDrained(stage: Stage & { readonly kind: 'draining' }, view: Membershi
  * proposed yet, and `unknown-outcome` otherwise.
  */
 function lost(running: Running, code: 'timed-out' | 'stopped', message: string): ReplicaError {
-  // The outcome is also unknown for a removal that has only demoted its voters so far. This leader would complete the
-  // removal, but a new leader would give them their votes back.
+  // The stage `draining` also gets `unknown-outcome`, although the demotion is committed by then. This leader would go
+  // on to remove the demoted members, but a new leader would promote them to voters again.
   return running.stage.kind === 'proposed' || running.stage.kind === 'draining'
     ? new ReplicaError('unknown-outcome', 'the change was proposed, but not seen to commit in time')
     : new ReplicaError(code, message);

@@ -15,14 +15,19 @@ export type ClusterView = {
   readonly isActive: (id: MemberId) => boolean;
   /** Whether the member has ever run. */
   readonly isStarted: (id: MemberId) => boolean;
-  /** Whether the member's log is close enough to the leader's that its vote would not delay commits. */
+  /**
+   * Whether the member's log is so close to the leader's log that making the member a voter would not delay commits.
+   */
   readonly isInSync: (id: MemberId) => boolean;
   readonly limits: MembershipLimits;
   /** Makes an unused member id. */
   readonly newId: () => MemberId;
 };
 
-/** The result of a change. The configuration is joint if more than one vote changes (Raft, section 6). */
+/**
+ * The planned result of a change: the new configuration, and the ids of the added members. The configuration is joint
+ * if more than one member gains or loses its vote (Raft, section 6).
+ */
 export type ChangePlan = { readonly configuration: Configuration; readonly added: readonly MemberId[] };
 
 /**

@@ -30,8 +30,8 @@ import { chooseSuccessor } from './successor.ts';
 import { removedError } from './removed-error.ts';
 
 /**
- * The most entries by which a learner may lag behind the leader's commit index to be promoted. Replicating that many
- * takes much less time than an election.
+ * A learner is promoted only if it lags behind the leader's commit index by at most this many entries. Replicating that
+ * many entries takes much less time than an election.
  */
 const promotionLagMaxEntries = 1000;
 
@@ -125,11 +125,11 @@ export class Membership implements Feature {
   updatePeers(): void {
     const { core, memberId } = this.#driver;
     // A member that has just joined may not have its peers in its log yet, so start with the peers that it was told of
-    // when it joined. Without them, it would depend on the leader to connect first. If the member has been removed in
-    // the meantime, the leader never does, and the member would never learn of its removal.
+    // when it joined. Otherwise it would have to wait for the leader to connect to it. If the member has been removed
+    // since it joined, the leader never connects, and the member would never learn of its removal.
     const peers = new Map(this.#isBehind ? this.#joinedPeers.map((peer) => [peer.id, peer]) : []);
-    // If a member's address differs between configurations, the committed address wins. A leader that changes its own
-    // address needs the responses at its old address until the change is committed.
+    // If a member's address differs between configurations, use the committed address. This matters when the leader
+    // changes its own address: it needs its followers' responses at the old address until the change is committed.
     for (const { configuration } of core.configurations) {
       for (const { id, peerUrls } of configuration.addresses) {
         if (id !== memberId && !peers.has(id)) {
@@ -154,18 +154,21 @@ export class Membership implements Feature {
   }
 
   /**
-   * Called when the peer `by` reports that this member is missing from its committed configuration at the log index
-   * `asOf`.
+   * Called when the peer `by` reports that this member was removed: the peer's committed configuration, which has the
+   * log index `asOf`, does not list this member.
    *
-   * A single peer may be wrong or an attacker, so this member stops only when a majority of one of two groups reports
-   * the removal:
+   * A single peer may be wrong or an attacker. So this member stops only when the removal is reported by a majority of
+   * either of these groups:
    *
-   * - The other members in the last committed configuration.
-   * - The voters of the newest configuration in the log, if this member is not one of them. The first group alone is
-   *   not enough: most of it may have been removed together with this member, and never have learned of the removal.
+   * - The other members in this member's last committed configuration.
+   * - The voters of the newest configuration in this member's log, if this member is not one of them.
    *
-   * From `silenceMs` after the first report on, a peer that has neither reported the removal nor sent a message within
-   * an election timeout is left out of both groups, because it may be gone for good.
+   * The first group alone is not enough: most of its members may have been removed together with this member, and may
+   * never have learned of the removal.
+   *
+   * Once `silenceMs` has passed since the first report, silent peers are left out of both groups, because they may be
+   * gone for good. A peer is silent if it has not reported the removal, and has sent no message within an election
+   * timeout.
    */
   turnedAway(by: MemberId, asOf: LogIndex): void {
     const nowMs = this.#driver.clock.monotonicMs();
@@ -227,7 +230,8 @@ export class Membership implements Feature {
     if (this.#changes.hasWork) this.#changes.turn(this.#view(), this.#driver);
     if (this.#settled !== core.committedConfiguration) {
       this.#settled = core.committedConfiguration;
-      // Wait one iteration, so that a client that has removed this member gets the response first.
+      // `#settle` stops this member if it was removed. Defer that by one iteration, so that the client that requested
+      // the removal gets its response first.
       clock.defer(() => this.#settle());
     }
   }
@@ -326,8 +330,9 @@ export class Membership implements Feature {
    * index of the first configuration in the log that lists this member. Ids are never reused, so a committed
    * configuration that comes after this index and lacks the member proves a removal.
    *
-   * The *last* configuration that lists the member would not do. This log may hold such a configuration at index 12,
-   * never committed, while the cluster has committed the removal at index 10. The removal would then look outdated.
+   * Using the *last* configuration that lists the member would be wrong. Suppose that this member's log has such a
+   * configuration at index 12, which was never committed, and that the cluster has committed the member's removal at
+   * index 10. A report of the removal at index 10 would then be ignored as older than index 12.
    */
   get #knownAt(): number {
     const { configurations } = this.#driver.core.state;
@@ -342,7 +347,10 @@ export class Membership implements Feature {
     return (this.#driver.core.committedConfiguration?.index ?? noIndex) < this.#joinedAt;
   }
 
-  /** The other members in the last committed configuration, or the ids of `#joinedPeers` while `#isBehind`. */
+  /**
+   * The other members in the last committed configuration. While `#isBehind` is true, returns the ids of `#joinedPeers`
+   * instead.
+   */
   #others(): readonly MemberId[] {
     const { core, memberId } = this.#driver;
     const settled =

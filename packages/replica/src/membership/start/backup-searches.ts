@@ -29,9 +29,10 @@ export class BackupSearches implements Disposable {
   }
 
   /**
-   * Starts the searches, and waits for their results for at most `roundMs`. Unfinished searches continue in the
-   * background. The caller asks the peers before this call, and decides after it whether to bootstrap. After a longer
-   * wait, that decision would rest on outdated answers.
+   * Starts the searches, and waits at most `roundMs` for their results. Unfinished searches continue in the background.
+   *
+   * The wait is short because the caller has already asked the peers, and uses their answers after this call to decide
+   * whether to bootstrap. After a longer wait, those answers would be outdated.
    */
   async begin(guard: BootstrapGuard | undefined): Promise<void> {
     this.#searches = [];

@@ -31,11 +31,14 @@ export type BootstrapGuardOptions = {
   readonly backup: Pick<BackupOptions, 'bucket' | 'sealer'> | undefined;
   readonly folder: BackupSource | undefined;
   readonly startsEmpty: boolean;
-  /** The cluster id that is derived from a static `initial-cluster` that lists this member. Null without such a list. */
+  /**
+   * The cluster id that is derived from `initial-cluster`. Null unless `initial-cluster` is a static list (not
+   * discovered through DNS) and contains this member.
+   */
   readonly bootstrapId: bigint | null;
   /** The ids of the initial members and of their cluster. Asynchronous, because the members may have to be found by DNS. */
   initialMembers(): Promise<BootstrapIds>;
-  /** How the operator restores this backup for this member. */
+  /** Returns the instruction that tells the operator how to restore `backup` for this member. */
   restoreStep(backup: OwnBackup): Promise<Wording>;
   readonly dataDir: string;
   readonly fileSystem: FileSystem;
@@ -56,8 +59,8 @@ type Member = {
 };
 
 /**
- * The limits of the pause between background searches, which is otherwise a tenth of the member's uptime. `troubled`
- * replaces `max` after a search that failed or found a backup.
+ * The pause between two background searches is a tenth of the member's uptime, but at least `min` and at most `max`.
+ * After a search that failed or found a backup, the upper limit is `troubled` instead of `max`.
  */
 const pauseMs = { min: 2_000, troubled: 30_000, max: 3_600_000 };
 const compare =
@@ -102,9 +105,9 @@ export class BootstrapGuard {
    * Called when the member bootstraps. `passed` has the backup searches that found nothing or timed out. Logs each
    * timeout, and prepares the `BootstrapNote` that `watch` writes.
    *
-   * `passed` can be empty: there may be nothing to search, or peers may already run the cluster, so that this member
-   * does not depend on a search of its own. No note is prepared then, and this member will not search the bucket in the
-   * background. That is left to the members that searched it before they bootstrapped.
+   * `passed` can be empty. Either there is nothing to search, or peers already run the cluster and this member did not
+   * need a search of its own. No note is prepared then, and this member will not search the bucket in the background.
+   * Only the members that searched the bucket before they bootstrapped keep searching it.
    */
   bootstraps(passed: readonly SearchFacts[]): void {
     for (const { source, failure, silentMs } of passed.filter(({ answer }) => answer === null)) {
@@ -154,14 +157,16 @@ export class BootstrapGuard {
   #newNote(passed: readonly SearchFacts[]): BootstrapNote {
     const bucket = passed.find(({ option }) => option === 'backup-url');
     return {
-      // Record the time at which the searches began as the time of the bootstrap. Only a backup from before this time
-      // can raise the alarm. A later one was written while this member was already searching, so it is taken for the
-      // backup of another running cluster, and not for data that this cluster has lost.
+      // Use the time at which the searches began as the time of the bootstrap. Only a backup that was written before
+      // this time can raise the alarm (see `decideLateBackup`). A newer backup was written while this member was
+      // already searching. So it presumably comes from another cluster that is running, and is not data that this
+      // cluster has lost.
       bootstrappedMs: Math.floor(this.options.clock.wallMs() - (passed[0]?.elapsedMs ?? 0)),
       watchesBucket: bucket !== undefined,
-      // A backup that is found later may raise the alarm only if both of these hold:
-      // - This member's own search of every source found nothing or timed out. Otherwise it only followed peers that
-      //   had already bootstrapped, and they may have ignored the backup on purpose, with `start-empty`.
+      // A backup that is found after the bootstrap may raise the alarm only if both of these hold:
+      // - This member searched every source itself, and each search found nothing or timed out. If not, the member
+      //   merely followed peers that had already bootstrapped. Those peers may have ignored the backup on purpose, with
+      //   `start-empty`.
       // - Some search could have missed a backup: it timed out, or it read a folder, which looks empty if not mounted.
       raisesAlarm:
         passed.length === this.#sources.length &&
@@ -259,9 +264,10 @@ export class BootstrapGuard {
       }
       const backup = earlier ?? latest;
       if (backup === null) continue;
-      // Find out whether this cluster's own backups can be recognized by their history id. A cluster has such an id
-      // only from cluster version 5 on. `hasDefaultRetention` is set only if the cluster version was raised before the
-      // first write, so it also shows that the cluster has never backed up a write without the id.
+      // Find out whether all of this cluster's own backups can be recognized by their history id. A cluster has a
+      // history id only from cluster version 5 on, so writes that it backed up at a lower version lack the id.
+      // `hasDefaultRetention` is otherwise unrelated, but rules that out: it is set only if the cluster version was
+      // raised before the first write.
       const marksOwnBackups = member.store.times.hasDefaultRetention;
       const decision = decideLateBackup({
         note,
@@ -295,14 +301,18 @@ export class BootstrapGuard {
 }
 
 /**
- * The id of the report that raises the alarm. It depends only on the history id, not on the member or on the backup
- * that was found, so that the operator has to clear the alarm only once.
+ * The id of the report that raises the alarm about a backup found after the bootstrap. The id depends only on the
+ * history id, not on the member or on the backup. All members therefore report under the same id, and the operator has
+ * to clear the alarm only once.
  */
 function reportIdOf(historyId: bigint): string {
   return `empty start of history ${historyId.toString(16)}`;
 }
 
-/** Whether the operator has cleared the alarm, and so keeps this cluster's data. */
+/**
+ * Whether the operator has cleared the alarm about a backup found after the bootstrap. Clearing it means that the
+ * operator has chosen to keep this cluster's data rather than restore the backup.
+ */
 function isAccepted(member: Member): boolean {
   const { historyId } = member.status();
   if (historyId === undefined) return false;

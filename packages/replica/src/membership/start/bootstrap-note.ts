@@ -9,13 +9,14 @@ export type BootstrapNote = {
   /** Whether the member keeps searching the bucket, in addition to its `backup-dir`. */
   readonly watchesBucket: boolean;
   /**
-   * Whether finding a backup of an earlier timeline may raise the alarm that stops the cluster. False in a note that
-   * release 0.4.0 wrote, so that an upgrade stops no cluster.
+   * Whether finding a backup of an earlier timeline may raise the alarm that stops the cluster. A note that was written
+   * by release 0.4.0 reads as false, so that upgrading from that release cannot stop a cluster.
    */
   readonly raisesAlarm: boolean;
   /**
-   * True if the search of the bucket timed out before the bootstrap. Becomes false when a later search finds no
-   * backup in the bucket that was written before the bootstrap. False in a note that release 0.5.0 wrote.
+   * Whether it is still unknown if the bucket held a backup at the time of the bootstrap. Starts as true if the search
+   * of the bucket timed out before the bootstrap. Becomes false once a later search shows that the bucket has no backup
+   * from before the bootstrap. A note that was written by release 0.5.0 reads as false.
    */
   readonly awaitsBucket: boolean;
 };

@@ -16,7 +16,7 @@ import type { LateFacts, SearchFacts, StartDecision, StartFacts } from './start-
 
 /** The log index of the configuration with which a cluster is bootstrapped. */
 export const bootstrapIndex = 1;
-/** A backup search that takes longer than this is logged as the reason for the wait. */
+/** Once a backup search has run this long, the starting member logs that it is waiting for the search. */
 const slowSearchMs = 3_000;
 
 /**
@@ -88,20 +88,23 @@ export function hasBegun({ ids }: StartFacts, running: readonly Running[]): bool
   );
 }
 
-/** The message that explains the wait of a process which may only join, while none of its peers runs a cluster. */
+/**
+ * Returns the reason to wait for a process that may join a cluster but not bootstrap one. Used while none of the
+ * process's peers runs a cluster.
+ */
 export function noClusterYet(facts: StartFacts): Wording {
   const states = answersOfOthers(facts).map((each) => whyInconclusive(each) ?? `${each.url} has no data`);
   return advice`waiting for a running cluster: ${joinAdvice(states, '; ')}`;
 }
 
 /**
- * Decides what to do when a running cluster finds a backup that is not of its own timeline (the data since its
- * bootstrap). The alarm stops the cluster, so it is raised only if all of these hold:
+ * Decides whether to raise an alarm when a running cluster finds a backup that is not of its own timeline, that is, not
+ * of the data written since its bootstrap. The alarm stops the cluster, so it is raised only if all of these hold:
  *
- * - The backup was written before the bootstrap, and so would have prevented the bootstrap.
+ * - The backup was written before the bootstrap, and would have prevented the bootstrap had it been found then.
  * - The search before the bootstrap could have missed the backup: the bucket had not answered, or the backup is in a
  *   folder, which looks empty while it is not mounted.
- * - The note allows the alarm (`raisesAlarm`).
+ * - The `BootstrapNote` allows the alarm (`raisesAlarm`).
  * - The cluster can tell its own backups from others (`marksOwnBackups`).
  *
  * Any other backup may belong to a second cluster with the same backup URL, and only makes `quorate doctor` fail.
@@ -138,7 +141,10 @@ function obstacleToBootstrap(asked: Asked, clusterId: bigint): Wording | null {
   return advice`${asked.url} has another ${setting('initial-cluster')} or ${setting('initial-cluster-token')}`;
 }
 
-/** Why a peer's answer does not show which members have run. Null if it does. */
+/**
+ * A peer's answer is conclusive if it shows which members have run. Returns the reason why `asked` is not conclusive,
+ * or null if it is conclusive.
+ */
 function whyInconclusive(asked: Asked): Wording | null {
   if ('problem' in asked) return problemOf(asked);
   return asked.description.isIncomplete ? stillReading(asked.url) : null;

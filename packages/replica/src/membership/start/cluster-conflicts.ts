@@ -47,8 +47,8 @@ export function findConflict(
       advice`the unusable data in ${setting('data-dir')} is of another cluster than ${latest.url}: move it away to join that one`,
     );
   }
-  // Check the token only if the directory has no former owner. A member that has run in the cluster belongs to that
-  // cluster, whatever token its options have now.
+  // Compare `initial-cluster-token` only if no former owner of the directory is known. A member that has already run in
+  // the cluster belongs to it, even if the member is now started with a different token.
   const outsider = running.find((each) => (each.tokenHash ?? tokenHash) !== tokenHash);
   if (tokenHash !== undefined && formerOwner === null && outsider !== undefined) {
     return refuse(
@@ -60,9 +60,9 @@ export function findConflict(
 }
 
 /**
- * Returns a decision to refuse or to wait, unless the peers and any unusable data in this directory are of one
- * timeline. This prevents data loss: joining quarantines or deletes the unusable data, which may be the last copy of
- * its timeline.
+ * Checks that the peers, and any unusable data in this directory, all belong to one timeline. Returns null if they do,
+ * and otherwise a decision to refuse or to wait. The check prevents data loss: joining quarantines or deletes the
+ * unusable data, which may be the last copy of its timeline.
  */
 function findOtherTimeline(
   running: readonly Running[],
@@ -106,8 +106,11 @@ function findOtherTimeline(
 }
 
 /**
- * Checks that the peers have the last committed entry of the unusable data. Waits until some peer has committed up to
- * that entry's index, and refuses if that peer is known to have a different entry there. Otherwise returns null.
+ * Checks that the peers' log contains the last entry that this directory's unusable data has committed. Returns:
+ *
+ * - A decision to wait, if no peer has committed up to that entry's index yet.
+ * - A refusal, if the peer that has committed that far is known to have a different entry at that index.
+ * - Null otherwise.
  *
  * Equal history ids do not prove that the peers have the entry. Members that are restarted on old copies of their
  * directories keep their history id, but write different entries from there on. The unusable data may then hold the

@@ -210,7 +210,10 @@ function decideNew(facts: StartFacts): StartDecision {
   return bootstrapUnlessBackedUp(facts, hasWaitedForPeers);
 }
 
-/** The state is `new`, but peers run another cluster. The process joins that cluster if an operator has added it there. */
+/**
+ * Decides for a process that has the state `new`, but whose peers already run a different cluster than it would
+ * bootstrap. The process joins the peers' cluster if an operator has added it to that cluster.
+ */
 function decideNewBesideCluster(
   facts: StartFacts,
   latest: Running,
@@ -240,8 +243,8 @@ function decideNewBesideCluster(
 }
 
 /**
- * The directory is empty, and the operator says that a cluster has added this member. The process never bootstraps, and
- * never asks the cluster to add it.
+ * Decides for an empty directory and the state `existing`, with which the operator says that this member has already
+ * been added to a cluster. The process never bootstraps, and never requests admission.
  */
 function decideExisting(facts: StartFacts): StartDecision {
   const { asked, others, name, peerUrl } = facts;
@@ -252,7 +255,8 @@ function decideExisting(facts: StartFacts): StartDecision {
     );
   }
   const keepWaiting = waitToJoin(facts);
-  // The peers that answer may lag behind the entry that added this member, so refuse only when all have answered.
+  // The peers that answer may not have received the log entry that added this member yet. So refuse with `not-added`
+  // only when all peers have answered.
   const unreachable = unreachableOf(asked);
   const notAdded =
     unreachable.length === 0
@@ -279,8 +283,9 @@ function decideExisting(facts: StartFacts): StartDecision {
 }
 
 /**
- * The directory is empty, and the state is `auto`. The peers' answers decide whether the process bootstraps, joins, or
- * asks the cluster for a new id, which replaces any id that its URL had before.
+ * Decides for an empty directory and the state `auto`. Depending on the peers' answers, the process bootstraps, joins,
+ * or asks the cluster for a new member id. If the cluster already lists a member at the process's peer URL, the new id
+ * replaces that member.
  */
 function decideAuto(facts: StartFacts): StartDecision {
   const { asked, ids, isListed, state, peerUrl } = facts;
@@ -301,9 +306,9 @@ function decideAuto(facts: StartFacts): StartDecision {
 
   const restored = findRestoredIdentity(facts, running, initialIds);
   if (restored?.obstacles.length === 0) return { kind: 'join', joined: restored.joined };
-  // The restored cluster has reserved an id for this process, but some peers have not confirmed that the id is
-  // unused. Wait for those peers only if no member of the restored cluster has run yet. Otherwise that cluster can
-  // admit this process under a new id.
+  // A cluster that was restored from a backup has reserved an id for this process, but some peers have not confirmed
+  // that the id is unused. If no member of that cluster has run yet, wait for those peers. If a member has run, waiting
+  // is unnecessary, because the cluster can admit this process under a new id.
   if (restored !== null && !hasAnyMemberRun(running))
     return keepWaiting(restoredClusterIsIncomplete(restored));
 
@@ -341,19 +346,20 @@ function isKnownToHaveRun({ address }: OwnEntry, running: readonly Running[]): b
 
 /**
  * Whether some process may have run under the id of `own`. True for every voter, even if no peer has recorded its
- * start, because it may have voted. This test does not keep new members from joining, because they are always added
- * as learners.
+ * start, because it may have voted. Counting every voter does not lock out new members, because a new member is always
+ * added as a learner.
  */
 function mayHaveRun(own: OwnEntry, running: readonly Running[]): boolean {
   return own.isVoter || isKnownToHaveRun(own, running);
 }
 
 /**
- * Whether the cluster may have granted the id at this URL to an earlier process. That process may have acknowledged
- * entries, and lost them, before the cluster recorded its start, so the id is not safe to reuse. True if both of these
- * hold:
+ * Whether the id that the cluster lists at this process's peer URL may have been granted to an earlier process. Such an
+ * id is not safe to reuse: the earlier process may have acknowledged entries, and lost them, before the cluster
+ * recorded its start. True if both of these hold:
  *
- * - The cluster lists the member with a name. A process that asks to be added always gives its name.
+ * - The listed member has a name. A process that requests admission always gives its name, so a member without a name
+ *   was not added by such a request.
  * - The id is not the one that this process was granted (`admittedAs`).
  */
 function isAdmissionOfOtherProcess({ address }: OwnEntry, { admittedAs }: StartFacts): boolean {
@@ -364,12 +370,18 @@ function hasAnyMemberRun(running: readonly Running[]): boolean {
   return running.some(({ started }) => started.length > 0);
 }
 
-/** A peer that rejects this process's certificate belongs to a running cluster, which has not added this member. */
+/**
+ * Whether some peer rejects this process's certificate. Such a peer belongs to a running cluster that has not added
+ * this member.
+ */
 function isCertificateRejected(asked: readonly Asked[]): boolean {
   return asked.some((each) => 'problem' in each && each.rejectsCertificate);
 }
 
-/** Whether another process with data answers at this member's peer URL. Requesting admission would then remove a healthy member. */
+/**
+ * Whether another process with data answers at this member's peer URL. If so, this process must not request admission:
+ * the cluster would remove the member at that URL, which is healthy.
+ */
 function isOwnUrlTaken({ atOwnUrl }: StartFacts): boolean {
   if (atOwnUrl === null) return false;
   if ('problem' in atOwnUrl) return atOwnUrl.rejectsCertificate;

@@ -45,7 +45,10 @@ function losesNoData({ identity, isLogUnused }: FalseStartFacts, peer: Descripti
   return identity.history === undefined || peer.history?.id === identity.history.id;
 }
 
-/** Whether the peer's committed configuration lacks the directory's owner, and has a learner at this URL that has not run. */
+/**
+ * Whether the peer's committed configuration shows that the directory's owner was replaced: the configuration no longer
+ * lists the owner, and the member at this process's peer URL is a learner that has never run.
+ */
 function isReplaced({ identity, peerUrl }: FalseStartFacts, peer: Description): boolean {
   const successor = findOwn(peer, peerUrl);
   if (successor === null || successor.isVoter || successor.hasStarted) return false;

@@ -9,8 +9,9 @@ import type { Ids, Joined, StartDecision, StartFacts } from './start-facts.ts';
 // lists at the process's peer URL.
 
 /**
- * Joins under the id of `own`, the learner that the cluster lists at this process's URL. Waits until a majority of the
- * voters confirm that entry. The caller must have checked that no peer knows this id to have run.
+ * Decides to join under the id of `own`, the learner that the cluster lists at this process's URL. Decides to wait
+ * until a majority of the voters confirm that they list this id at this URL. The caller must already have checked that
+ * no peer has recorded a start under this id.
  */
 export function joinIfConfirmed(
   { name, peerUrl }: StartFacts,
@@ -69,10 +70,10 @@ export function findRestoredIdentity(
   if (own?.address.name !== name) return null;
 
   // Never run under an id whose votes and entries were lost. All of these must hold for every running peer:
-  // - The peer does not know the id to have run.
+  // - The peer has recorded no start under the id.
   // - The peer lists the id at this process's URL.
-  // - The id is an initial member's. Either of two signs shows that: the id is derived from `initial-cluster`, or the
-  //   peer's configuration is still at `bootstrapIndex`. The second sign alone would miss some initial members: a
+  // - The id belongs to an initial member. That is so if the id is derived from `initial-cluster`, or if the peer's
+  //   configuration is still at `bootstrapIndex`. The test of the index alone would miss some initial members: a
   //   configuration that was loaded from a snapshot has the snapshot's index, even if the members never changed.
   const { id } = own.address;
   const isUnusedInitialMemberFor = (each: Running): boolean =>
@@ -80,8 +81,8 @@ export function findRestoredIdentity(
     findOwn(each, peerUrl)?.address.id === id &&
     (id === initialIds?.memberId || each.committed.index === bootstrapIndex);
   if (!running.every(isUnusedInitialMemberFor)) return null;
-  // A peer that reports no history runs an earlier release. As the leader it would send this member only its log, and
-  // the restored state is not in the log.
+  // Do not use the reserved id if some peer reports no `history`, which means that it runs an earlier release. If that
+  // peer became the leader, it would send this member only the log, and the restored state is not in the log.
   if (running.some(({ history }) => history === undefined)) return null;
 
   const obstacles = asked.flatMap((each) => {

@@ -10,8 +10,8 @@ export type BootstrapIds = {
 export type BackupQuery = {
   readonly initialMembers: BootstrapIds;
   /**
-   * Set if the cluster is already running, so that the search ignores the cluster's own backups: those that began after
-   * `bootstrappedMs`, and those that carry `historyId`, the random id of this bootstrap.
+   * Set if the cluster is already running. The search then ignores the cluster's own backups: those that began after
+   * `bootstrappedMs`, and those that carry `historyId`, the random id that the cluster got at its bootstrap.
    */
   readonly running?: { readonly bootstrappedMs: number; readonly historyId: bigint | undefined };
   /** The search considers only backup objects that were written before this wall-clock time. Default: `Infinity`. */
@@ -21,7 +21,10 @@ export type BackupQuery = {
   readonly answered?: () => void;
 };
 
-/** A backup of the initial members' cluster that contains writes, which a newly bootstrapped cluster would lack. */
+/**
+ * A backup of the initial members' cluster. The backup contains writes, so bootstrapping that cluster again with an
+ * empty store would lose data.
+ */
 export type OwnBackup = {
   readonly kind: 'url' | 'file';
   /** The URL or path, without credentials. */
@@ -29,7 +32,7 @@ export type OwnBackup = {
   readonly clusterId: bigint;
   /** A lower bound for the latest revision in the backup. */
   readonly revision: number;
-  /** Whether the source also has backups of unrelated clusters, so that a restore must name `clusterId`. */
+  /** Whether the source also has backups of unrelated clusters. If so, a restore must name `clusterId`. */
   readonly isShared: boolean;
 };
 

@@ -27,9 +27,10 @@ import { emptyRevision, isOfInitialMembers, type OwnBackup, type BackupQuery } f
 type Source = { readonly bucket: Bucket; readonly sealer: Sealer };
 
 /**
- * The most log segments that a search lists in one backup chain (snapshots and the log segments that follow them). S3
- * returns this many in one request. A chain may have twenty times as many segments after its newest snapshot, so the
- * revision that a search finds is only a lower bound.
+ * The most log segments that a search lists in one backup chain. A chain consists of snapshots and the log segments
+ * that follow them. The limit is the number of objects that S3 lists in one request. After its newest snapshot, a chain
+ * may have twenty times this many segments. A search may therefore miss the newest segments, and the revision that it
+ * finds is only a lower bound.
  */
 const segmentsMax = 1_000;
 /** How many clusters are examined concurrently. */
@@ -101,8 +102,8 @@ class BucketScan {
   }
 
   /**
-   * A lower bound for the latest revision in the cluster's newest backup chain that contains writes. `emptyRevision` if
-   * no chain does.
+   * Finds the cluster's newest backup chain that contains writes, and returns a lower bound for the latest revision in
+   * that chain. Returns `emptyRevision` if no chain contains writes.
    */
   async revisionOf(clusterId: bigint): Promise<number> {
     for (const chain of await this.#chainsOf(clusterId)) {
@@ -112,11 +113,12 @@ class BucketScan {
       const segments = await this.list(prefix, parseObjectName, { after, max: segmentsMax });
       const { revision = emptyRevision } = this.#newestOf(segments) ?? snapshot ?? {};
       if (revision <= emptyRevision) continue;
-      // If this member's cluster is already running, the chain may be its own, although `#chainsOf` listed it:
+      // `#chainsOf` leaves out the chains of this member's running cluster, but a race can let one through:
       // 1. `#chainsOf` found no record that ties the chain to this cluster's history id, and so kept the chain.
       // 2. The cluster then wrote that record, and uploaded its first writes to the chain.
       // 3. The listing above saw those writes, which now look like lost data.
-      // The record is always written before the writes, so a second `#chainsOf` sees it and leaves the chain out.
+      // The cluster always stores the record before it uploads writes. So call `#chainsOf` again: this time it sees the
+      // record, and leaves the chain out.
       const stillCounts =
         this.#search.running === undefined ||
         (await this.#chainsOf(clusterId)).some((each) => each.chain === chain.chain);

@@ -51,8 +51,8 @@ export function waitToBootstrap(
 }
 
 /**
- * Returns the wait function for a member that can only join, and does not request admission. From round `roundsMax`
- * on, the function refuses with `cluster-unreachable`.
+ * Returns the wait function for a member that may neither bootstrap nor request admission, and so can only join a
+ * cluster that has already added it. From round `roundsMax` on, the function refuses with `cluster-unreachable`.
  */
 export function waitToJoin(facts: StartFacts, remember: Partial<StartMemory> = {}): Wait {
   return (reason) => {
@@ -69,7 +69,10 @@ export function waitToJoin(facts: StartFacts, remember: Partial<StartMemory> = {
   };
 }
 
-/** Why the member must not bootstrap. Null if no backup of its cluster was found, or while a search is pending. */
+/**
+ * If a search has found a backup of the member's cluster, returns the message with which the member refuses to
+ * bootstrap. Null if no backup was found, and also while any search is still pending.
+ */
 export function backupRefusal(facts: StartFacts): Wording | null {
   const searches = facts.searches ?? [];
   if (searches.some((search) => isPending(search, facts))) return null;

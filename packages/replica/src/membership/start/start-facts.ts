@@ -104,7 +104,10 @@ export type StartFacts = StartSettings &
      * reported.
      */
     readonly asked: readonly Asked[];
-    /** The answer from this member's own peer URL. Null if this process answered itself, or if the URL was not asked. */
+    /**
+     * The answer that came from this member's own peer URL, if it did not come from this very process. Null if this
+     * process was the one that answered, or if the URL was not asked.
+     */
     readonly atOwnUrl: Asked | null;
     /**
      * A running member that connects to this process announces the log index of its committed configuration. This is
@@ -125,9 +128,9 @@ export type StartFacts = StartSettings &
 export type LateFacts = {
   readonly note: BootstrapNote;
   /**
-   * Whether the running cluster can recognize its own backups. True if it has never backed up a write without its
-   * history id, the random id of its bootstrap. A backup that has writes but lacks this id then certainly holds other
-   * data.
+   * Whether the running cluster can recognize its own backups. True if every write that the cluster has backed up was
+   * stored with its history id, the random id that it got at its bootstrap. In that case, a backup that has writes but
+   * lacks this id is certainly not of the running cluster's data.
    */
   readonly marksOwnBackups: boolean;
   readonly backup: OwnBackup;

@@ -25,9 +25,10 @@ import { type SecretUse, showsSecret } from './shows-secret.ts';
 /** Hooks for a program whose member joins a cluster automatically. */
 export type JoiningHooks = {
   /**
-   * Lets a member without a cluster secret get itself added. The hook must remove the member `replaces`, if
-   * `replaces` is not null, and add a member at `peerUrl`. The hook is called repeatedly until the member can join. A
-   * member that needs to be added, and has neither this hook nor a secret, fails to start.
+   * Adds this member to the cluster, for a member that cannot request that itself because it has no cluster secret. The
+   * hook must add a member at `peerUrl`. If `replaces` is not null, it must also remove the member with that id. The
+   * hook is called repeatedly until the member can join. A member that needs to be added, and has neither this hook nor
+   * a secret, fails to start.
    */
   readonly admit?: ((peerUrl: string, replaces: bigint | null) => Promise<void>) | undefined;
   /** Called with the reason whenever a member without usable data has to wait for its peers. */

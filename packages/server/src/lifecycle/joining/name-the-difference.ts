@@ -21,7 +21,8 @@ export async function nameTheDifference(
       ? []
       : [advice`${flag('initial-cluster-token')} was ${found.token} and is now ${token}`]),
   ];
-  // Earlier releases did not store the token. If no difference is visible, name both options that may have changed.
+  // `differences` can be empty, because earlier releases did not store the token in the directory. In that case, name
+  // both options that may have changed.
   const difference =
     differences.length > 0
       ? joinAdvice(differences, ', ')

@@ -20,10 +20,12 @@ type LoneStartOptions = Pick<
   readonly configuration: ServerConfiguration;
   readonly fileSystem: FileSystem;
   /**
-   * Whether the member is embedded in a program. A member that is alone in its cluster may normally start with others
-   * in `initial-cluster` if it was recovered with `force-new-cluster`, or is the last remaining member of a larger
-   * cluster. An embedded member without a cluster secret gets a stricter check without these exceptions, because its
-   * program can correct `initial-cluster`.
+   * Whether the member is embedded in a program. If so, and if it has no cluster secret, `refuseLoneStart` applies a
+   * stricter check.
+   *
+   * The normal check exempts two kinds of member that are alone in their cluster although `initial-cluster` lists
+   * others: a member that was recovered with `force-new-cluster`, and the last remaining member of a larger cluster.
+   * The stricter check exempts neither, because the embedding program can correct `initial-cluster`.
    */
   readonly isEmbedded?: boolean | undefined;
 };
@@ -78,15 +80,15 @@ async function warnOthers({ clusterId }: Identity, options: LoneStartOptions): P
 }
 
 /**
- * Returns the member's address from its log if the member has run alone, and otherwise null. A member has run alone
- * if all of these hold:
+ * Returns the member's address from its log if the member has run alone, and otherwise null. A member has run alone if
+ * all of these hold:
  *
  * - The latest configuration in its log has no other members.
  * - `initial-cluster` listed no other members at its previous start.
  * - It has neither joined a cluster nor been recovered with `force-new-cluster`.
  *
- * The stricter check (see `isEmbedded`) needs only the first condition, or a `force-new-cluster` that this start will
- * carry out.
+ * For an embedded member without a cluster secret (see `isEmbedded`), the first condition is enough. Such a member also
+ * counts as alone if this start is about to carry out `force-new-cluster`.
  */
 async function loneAddress(
   identity: Identity,
@@ -108,8 +110,9 @@ async function loneAddress(
   const isForced = isStrict && configuration.forceNewCluster && !isForceSpent(identity);
   if (own === undefined || (members.length > 1 && !isForced)) return null;
   if (isStrict || lastStart !== undefined) return own;
-  // Earlier releases did not record whether `initial-cluster` listed other members. But the cluster id is derived from
-  // the `initial-cluster` of the first start. So compute the id for a list with only this member, and compare.
+  // Earlier releases did not record whether `initial-cluster` listed other members, so infer that from the cluster id,
+  // which is derived from the `initial-cluster` of the first start. Compute the id that a list with only this member
+  // gives. If it equals the directory's cluster id, the member was bootstrapped alone.
   const initialMembers = [{ name, peerUrl: lists[0]?.[0]?.peerUrls[0] ?? '' }];
   const wasBootstrappedAlone =
     clusterIdentity(configuration.initialClusterToken, initialMembers).clusterId === clusterId;

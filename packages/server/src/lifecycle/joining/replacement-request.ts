@@ -28,7 +28,7 @@ export function hasRequestedReplacement(dataDir: string): boolean {
 
 /**
  * Deletes the marker file. Call it once the directory's owner is known to be a member of the cluster. If the file
- * stayed, the member would rejoin after an operator has removed it.
+ * stayed and an operator later removed the member, the member would take that removal for its own request, and rejoin.
  */
 export function forgetReplacementRequest(dataDir: string, logger: Logger): void {
   if (!hasRequestedReplacement(dataDir)) return;

@@ -18,14 +18,15 @@ type Options = Omit<BootstrapOrJoinOptions, 'configuration'> & {
  * directory.
  *
  * The member may join a running cluster, because that cluster has the data. It may bootstrap an empty cluster only with
- * `start-empty`, and otherwise rejects with `backup-exists`. A program that restores its backup whenever it gets this
- * code thus repeats the unfinished restore. The files of that restore are deleted only if the member starts.
+ * `start-empty`. Without that option, this function rejects with `backup-exists` instead of bootstrapping. If a program
+ * reacts to `backup-exists` by restoring its backup, it thereby repeats the unfinished restore. The files of the
+ * unfinished restore are deleted only if the member starts.
  */
 export async function startAfterUnfinishedRestore(options: Options): Promise<Joined | null> {
   const { configuration, fileSystem, logger } = options;
   const { dataDir, startEmpty = false } = configuration;
-  // Refuse before `bootstrapOrJoin` answers any peer. This process would answer that it has no data, and empty peers
-  // could then bootstrap an empty cluster.
+  // Refuse now, before `bootstrapOrJoin` begins to answer the inquiries of peers. This process would tell the peers
+  // that it has no data, and peers without data could then bootstrap an empty cluster.
   if (!startEmpty && !(await findsCluster(options))) throw refusal(dataDir);
   const joined = await bootstrapOrJoin(options);
   if (joined === null && !startEmpty) throw refusal(dataDir);

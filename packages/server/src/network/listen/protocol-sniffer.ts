@@ -22,8 +22,8 @@ type Sniffing<Found> = {
 
 /**
  * Detects the protocol from the first three bytes, puts those bytes back into the socket, and passes the protocol to
- * `found`. A connection that sends nothing is closed after `timeoutMs`, or earlier if a new connection needs its
- * place (see `keepIdle`).
+ * `found`. A connection that sends nothing is closed after `timeoutMs`. It may be closed earlier, to make room for a
+ * new connection when a connection limit is reached (see `keepIdle`).
  */
 export function sniffProtocol(socket: Socket, options: Sniffing<ClientProtocol>): void {
   sniff(socket, prefaceStart, { ...options, found: (isHttp2) => options.found(isHttp2 ? 'http2' : 'http1') });

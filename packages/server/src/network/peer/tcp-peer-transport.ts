@@ -47,11 +47,11 @@ export type TcpPeerTransportOptions = {
   readonly nameOf: (id: MemberId) => string;
   /** The members that have started at least once. Connecting peers and joining members are told this. */
   readonly startedMembers: () => readonly MemberId[];
-  /** Whether this member has applied the log that it had at startup, so that `startedMembers` is complete. */
+  /** Whether this member has applied the log that it had at startup. Until then, `startedMembers` may lack members. */
   readonly hasReadLog: () => boolean;
   /**
-   * URLs of members that may have been removed before this member started. Such members may connect, to learn of their
-   * removal. Default: none.
+   * The peer URLs of the other members in `initial-cluster`. Some of those members may have been removed before this
+   * member started. They are still allowed to connect, so that they can learn of their removal. Default: none.
    */
   readonly initialUrls?: readonly string[];
   /**
@@ -90,7 +90,7 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #greeting = new Set<InboundConnection>();
   /** Connections with a valid Hello whose caller is not verified yet, keyed by the member id that the caller claims. */
   readonly #unconfirmed = new Map<MemberId, Set<InboundConnection>>();
-  /** The traffic of earlier connections from each peer. */
+  /** For each peer, the total traffic of its inbound connections that have been closed. */
   readonly #pastInbound = new Map<MemberId, Traffic>();
   /**
    * The peers that are believed to run. A new connection in either direction adds a peer, and `#peerClosed` removes it.
@@ -154,7 +154,8 @@ export class TcpPeerTransport implements PeerTransport {
       }
     }
     for (const [id, connection] of this.#inbound) {
-      // Close connections from removed peers, and those whose certificate matches only a peer's former URL.
+      // Close the connection if its peer was removed. Also close it if the peer's URL has changed, and the certificate
+      // of the connection matches only the old URL.
       if (!wanted.has(id) || connection.hasForeignCertificate) {
         this.#addPastTraffic(id, connection);
         connection.close();
@@ -242,7 +243,8 @@ export class TcpPeerTransport implements PeerTransport {
       established: (from) => this.#welcome(from, connection),
       refused: (refusal, explanation) => {
         this.#forget(connection);
-        // The peer's URL may have changed while this member was offline.
+        // Both refusals can mean that the peer's URL changed while this member was offline, so ask the peers for the
+        // latest configuration.
         if (refusal === 'foreign-certificate' || refusal === 'unconfirmed') void this.#findMembers();
         this.#refusals.add(connection.remote, explanation);
       },
@@ -326,11 +328,13 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Asks the members in the log for their latest configuration, and connects to members that are new or have moved.
-   * Those members then connect back. Resolves with whether this member's configuration may be outdated:
+   * Asks the peers that this member's log lists for their latest configuration. Connects to any members that the
+   * answers show to be new or to have moved, and those members then connect back. Resolves with whether this member's
+   * configuration may be outdated:
    *
-   * - False if the members were asked, and none has reported a newer configuration.
-   * - True if one has, if the search was skipped (`#isFindingMembers`), or if the transport is closed.
+   * - False if the peers were asked, and none has reported a newer configuration.
+   * - True if a peer has reported a newer configuration, if the peers were not asked because an earlier call is still
+   *   asking them or has just done so (`#isFindingMembers`), or if the transport is closed.
    */
   async #findMembers(): Promise<boolean> {
     if (this.#isFindingMembers || this.#closed) return true;
