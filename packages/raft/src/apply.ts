@@ -56,7 +56,7 @@ export function handleApplyRead(step: Step, first: LogIndex, entries: readonly E
   handOut(step, entries);
 }
 
-/** The state machine has applied all entries up to `index`. */
+/** Handles the input `applied`: the state machine has applied all entries up to `index`. */
 export function handleApplied(step: Step, index: LogIndex): void {
   const { applying } = step.state;
   if (index <= applying.applied) {

@@ -21,7 +21,7 @@ export type Log = {
   readonly cache: Entry[];
   /** The sum of `entryBytes` over `cache`. */
   cacheBytes: number;
-  /** The memory that holds the data of new entries. */
+  /** Provides the buffers in which the data of newly appended entries is kept. */
   readonly memory: EntryMemory;
 };
 
@@ -157,7 +157,7 @@ export function extendLog(log: Log, entries: readonly Entry[]): void {
   }
 }
 
-/** Removes everything from `from` on. None of it may be committed. */
+/** Removes the entry at the index `from` and all later entries. None of them may be committed. */
 export function truncateLog(log: Log, from: LogIndex): void {
   assert(from >= log.firstIndex, 'a truncation stays within the log');
   const keep = Math.max(0, from - firstCachedIndex(log));
@@ -171,8 +171,9 @@ export function truncateLog(log: Log, from: LogIndex): void {
 }
 
 /**
- * When the cache is larger than `maxBytes`, removes its oldest entries, but none after the index `through`. It aims for
- * seven eighths of `maxBytes`, so that the array of remaining entries is not shifted at every call.
+ * If the cache is larger than `maxBytes`, evicts its oldest entries, but none after the index `through`. It tries to
+ * shrink the cache to seven eighths of `maxBytes`. Eviction shifts the array of remaining entries, and this headroom
+ * avoids doing that at every call.
  */
 export function evictFromCache(log: Log, through: LogIndex, maxBytes: number): void {
   if (log.cacheBytes <= maxBytes) {

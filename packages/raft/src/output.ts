@@ -36,7 +36,7 @@ export type Output = {
  * One write to the log on disk. If `entries` is not empty, first remove the stored entries from `entries[0].index` on.
  */
 export type Persist = {
-  /** The number of this write: 1 for the first one of this core, then one more each time. */
+  /** The sequence number of this write. Each core numbers its writes consecutively, starting at 1. */
   readonly batch: number;
   readonly hardState: HardState | null;
   readonly entries: readonly Entry[];

@@ -43,7 +43,7 @@ export function finishStep(step: Step, withCommitHint: boolean): Output {
   return finishOutput(pending, batch, hardState, sync);
 }
 
-/** All writes up to and including `batch` are durable. */
+/** Handles the input `persisted`: all writes up to and including `batch` are durable. */
 export function handlePersisted(step: Step, batch: number): void {
   const { persistence } = step.state;
   assert(batch < persistence.nextBatch, 'only a batch that was handed out can be persisted');

@@ -35,7 +35,7 @@ export type MirrorClient = {
   watch(target: Bytes | KeyRange, options: WatchOptions): Watch;
 };
 
-/** The keys to mirror, and how to name and decode them. */
+/** The range of keys to mirror, and the functions that turn a stored key into a name and decode an entry's value. */
 export type Source<Value> = {
   readonly range: KeyRange;
   nameOf(key: Uint8Array): string;
@@ -43,19 +43,19 @@ export type Source<Value> = {
 };
 
 export interface MirrorListener<Value> {
-  /** `bytes` is the approximate memory that the step takes. */
+  /** Called after a `Step` has been applied to the mirror. `bytes` is the step's approximate size in memory. */
   stepped(step: Step<Value>, bytes: number): void;
   ended(): void;
 }
 
 /**
- * How many times `#checkSilence` wakes up within `silenceMs`. From the second tick without a response on, each tick
- * asks the watch for a progress report, because a single request may be lost.
+ * The number of ticks of `#checkSilence` within `silenceMs`. Once two ticks have passed without a response from the
+ * cluster, every tick requests a progress notification from the watch. The request is repeated because it may be lost.
  */
 const ticksPerSilence = 4;
-/** While somebody waits for a revision, the watch is asked for progress this often. */
+/** While a call of `waitForRevision` is pending, a progress notification is requested at this interval. */
 const progressIntervalMs = 50;
-/** The approximate memory that a `Step` takes, and that each of its changes adds, not counting keys and values. */
+/** The approximate memory overhead of a `Step`, and of each change in it. Keys and values are counted separately. */
 const overheadBytes = 384;
 
 /**
@@ -118,7 +118,8 @@ export class PrefixMirror<Value> {
         const message = `the live value did not reach revision ${revision} within ${timeoutMs} ms; it is at revision ${this.mirror.revision}`;
         throw new QuorateError('deadline-exceeded', message, { cause: this.mirror.outage ?? undefined });
       }
-      // Ask for progress: if the revision changed only other keys, the watch gets no event for it.
+      // Request a progress notification. The awaited revision may have changed no watched key, and then the watch gets
+      // no event for that revision.
       if (nowMs >= this.#nextProgressMs) this.#requestProgress();
       using link = new LinkedSignal(this.#call.signal, options.signal);
       this.#waiters.set(link, revision);
@@ -133,8 +134,8 @@ export class PrefixMirror<Value> {
   }
 
   /**
-   * Wakes only the waiters whose revision has been reached, because many writers may each be waiting for a different
-   * revision.
+   * Wakes the calls of `waitForRevision` that await `revision` or an earlier one. Waking all calls would be wasteful,
+   * because many writers may each be waiting for a different revision.
    */
   #wakeUpTo(revision: number): void {
     let isAwaited = false;
@@ -203,7 +204,10 @@ export class PrefixMirror<Value> {
     }
   }
 
-  /** Decodes all entries before it changes anything, so that nobody sees a part of a transaction. */
+  /**
+   * Applies `news` to the mirror: a new entry for each changed key, or null for a deleted key. All entries are decoded
+   * before the mirror changes, so that no reader sees only a part of a transaction.
+   */
   async #apply(revision: number, news: ReadonlyMap<string, KeyValue | null>): Promise<void> {
     const changes: Change<Value>[] = [];
     let bytes = overheadBytes;
@@ -244,9 +248,9 @@ export class PrefixMirror<Value> {
   }
 
   /**
-   * Reads the store's revision. If the mirror is still at that revision, the watch is quiet because nothing has
-   * changed, and not because of an outage. A progress request cannot always show this: a member sends no progress
-   * reports to a watch that starts after the member's latest revision.
+   * Checks whether a quiet watch is merely idle, by reading the store's revision. If the mirror is at that revision,
+   * nothing has changed, and the silence is no outage. Requesting a progress notification is not always enough: a
+   * member sends none to a watch whose start revision is beyond the member's latest revision.
    */
   async #compareRevision(timeoutMs: number): Promise<void> {
     const { key } = toWireRange(this.#source.range);

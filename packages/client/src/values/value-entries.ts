@@ -10,7 +10,7 @@ import { type JsonCodec, valueOf } from './schema.ts';
 /** A value, its key without the view's prefix, and the revision of its last change. */
 export type ValueEntry<Value> = { readonly key: string; readonly value: Value; readonly revision: number };
 
-/** Decodes the entries of a view's list, and leaves out the keys of locks. */
+/** Decodes the entries that a view's `list` has read. Skips the keys that locks have created below the prefix. */
 export async function* decodeEntries<Input, Output>(
   entries: AsyncIterable<KeyValue> | readonly KeyValue[],
   prefix: string,
