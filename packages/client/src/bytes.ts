@@ -15,8 +15,8 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /**
- * Encodes a string as UTF-8. Returns a Uint8Array without copying it, so do not change the array until the client call
- * that uses it has settled.
+ * Converts a key or value to bytes. A string is encoded as UTF-8. A Uint8Array is returned without being copied, so do
+ * not change the array until the client call that uses it has settled.
  */
 export function toBytes(value: Bytes): Uint8Array {
   if (typeof value === 'string') return encodeText(value);

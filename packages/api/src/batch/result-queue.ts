@@ -5,7 +5,10 @@ import { Wakeup } from '../calls/wakeup.ts';
 
 /** The most bytes of responses in one message to the client. A response that exceeds this limit is sent alone. */
 const messageMaxBytes = 1024 * 1024;
-/** Backpressure: while this many bytes of results wait for the client, no further reads or messages are executed. */
+/**
+ * The limit for backpressure. While at least this many bytes of results wait to be sent, the stream executes no further
+ * reads, and no further messages of operations from the client.
+ */
 const waitingMaxBytes = 4 * 1024 * 1024;
 /**
  * The queue's size is rounded down to a multiple of this number before memory is reserved for it. So a few small
@@ -74,7 +77,10 @@ export class ResultQueue {
     this.#taken(this.#bytes);
   }
 
-  /** Takes the results that are ready, or waits for some. Returns null at the end. Throws the error of `fail`. */
+  /**
+   * Takes the results that are ready, or waits until there are some. Once the queue has ended and is empty, returns
+   * null, or throws the error that was passed to `fail`.
+   */
   async next(): Promise<ResultBatch | null> {
     while (this.#results.length === 0) {
       if (this.#end !== null) {

@@ -145,11 +145,11 @@ export type BackupMoment = {
    * series of changes after it.
    */
   readonly chain?: string;
-  /** As in `RestoreOptions`. */
+  /** Raises the restored store's revision by this number. See `bumpRevision` in `RestoreOptions`. */
   readonly bumpRevision?: number;
 };
 
-/** A `BackupMoment` whose time may be text. */
+/** Like `BackupMoment`, but `at` may also be a string. */
 export type WantedMoment = Omit<BackupMoment, 'at'> & {
   /** A string is parsed as on the command line, such as `'2026-12-26 14:05'` or `'10m ago'`. */
   readonly at?: Date | string;
@@ -164,8 +164,8 @@ export type RestoredMoment = {
    */
   readonly time: Date;
   /**
-   * The exact point that was restored. To add another member, either pass this to `restoreMemberAt`, or let that member
-   * join with an empty `dataDir`.
+   * The exact point that was restored. Pass it to `restoreMemberAt` to restore another member to the same point.
+   * Alternatively, let the other member join with an empty `dataDir`.
    */
   readonly sameMoment: BackupMoment;
 };

@@ -21,8 +21,9 @@ export type ClusterVersion = {
   /** Whether the cluster accepts one-round-trip writes, which belong to the replication mode `nilext`. */
   readonly isNilext: boolean;
   /**
-   * The revision at which the cluster was raised from version 4, if it was. The TTLs of keys that were deleted before
-   * that revision are unknown.
+   * The revision at which the cluster version was raised from 4 to a later version. Absent if that has not happened. At
+   * version 4, the lease behind a TTL ends when its last key is deleted, so the TTLs of keys that were deleted before
+   * this revision are unknown.
    */
   readonly version4EndRevision?: number;
 };

@@ -22,8 +22,8 @@ export type MemberDiagnosis = {
   /** Absent if the member has no `--backup-url`. */
   readonly backup?: BackupDiagnosis;
   /**
-   * The name of the newest chain (a snapshot and the changes after it) that the member sees in the continuous backup.
-   * Empty if there is none, absent if unknown.
+   * The name of the newest chain that the member sees in the continuous backup. A chain is a snapshot and the changes
+   * after it. The name is empty if the backup has no chain. The field is absent if the newest chain is unknown.
    */
   readonly backupChain?: string;
   /** The options that should be equal on all members. Absent for releases before 0.3.0. */
@@ -60,7 +60,8 @@ export type MemberDiagnosis = {
     readonly rule: string;
     readonly retentionMs: number;
     /**
-     * The number of revisions to keep. With the default retention, it is the minimum number of replaced versions to keep.
+     * The number of revisions to keep. If `rule` is `default` or `unset`, it is instead the minimum number of replaced
+     * versions that the default retention keeps.
      */
     readonly count: number;
   };
@@ -86,7 +87,7 @@ export type BackupDiagnosis = {
   readonly oldest: { readonly revision: number; readonly timeMs: number } | null;
   /** The latest restore point. Null while there is none. */
   readonly newest: { readonly revision: number; readonly timeMs: number } | null;
-  /** Why the last attempt failed; null if it succeeded. */
+  /** Why the last attempt to upload to the backup, or to remove old objects from it, failed. Null if it succeeded. */
   readonly problem: string | null;
 };
 

@@ -5,8 +5,8 @@ export type RevisionTimes = {
   /** The wall-clock time of the member that answered. */
   readonly nowMs: number;
   /**
-   * In each span, `revision` was the current revision from `fromMs` to `untilMs`. Sorted oldest first. Not every
-   * revision is listed: the further back in time, the fewer are.
+   * The time spans, oldest first. In each span, `revision` was the current revision from `fromMs` to `untilMs`. Not
+   * every revision has a span: the list gets sparser further back in time.
    */
   readonly spans: readonly { readonly revision: number; readonly fromMs: number; readonly untilMs: number }[];
 };

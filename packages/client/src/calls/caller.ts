@@ -330,10 +330,10 @@ export class Caller implements MemberLister {
 }
 
 /**
- * Resolves once the results of all finished calls have reached the application. A result passes through a chain of
- * promises on its way there, one microtask for each. So wait for a `nextTick` that is queued from a microtask, which
- * runs only when no microtask is left. A timer of the client's clock would not work, because the clock of a simulated
- * process may have stopped.
+ * Resolves once the results of all finished calls have reached the application. On its way there, a result passes
+ * through a chain of promises, and each promise takes one microtask. So this function must wait until no microtask is
+ * left. It does that by calling `nextTick` from a microtask: such a callback runs only when the microtask queue is
+ * empty. A timer of the client's clock would not work, because the clock of a simulated process may have stopped.
  */
 export async function passOnResults(): Promise<void> {
   await Promise.resolve();

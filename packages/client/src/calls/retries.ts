@@ -13,8 +13,8 @@ import { publishRetry } from '../diagnostics/request-events.ts';
 
 /**
  * The calls that report a member's state. The client first tries them without logging in, so that they work during an
- * outage. On etcd and on earlier releases of Quorate, a login fails while the cluster has no majority, but a member
- * still answers these calls if the client has a certificate.
+ * outage. This matters on etcd and on earlier releases of Quorate, where a login fails while the cluster has no
+ * majority. A member still answers these calls then, without a login, if the client has a certificate.
  */
 const sameForAllUsers: ReadonlySet<string> = new Set([
   clusterService.methods.memberList.path,
@@ -64,8 +64,9 @@ export async function tryUntilDone<Response extends object>(
     // member accepts. Treat the member as unavailable, because another member may still work.
     const loginRefusal = logins > 1 && failure.advice === 'log-in' ? route.health.loginRefusal : null;
     if (failure.advice === 'log-in' && route !== refuser) {
-      // Another member than before has refused the token, so lower the count of logins to at most 1. A member with a
-      // wrong clock accepts only its own tokens, so each member may need a new login.
+      // This refusal of the token comes from a different member than the previous refusal did. Lower `logins` to at
+      // most 1, so that the call may log in again for this member. Each member may need a new login, because a member
+      // with a wrong clock accepts only the tokens that it has issued itself.
       logins = Math.min(logins, 1);
       refuser = route;
     }
@@ -112,7 +113,7 @@ export async function attemptWithLogin(
   const needsLogin = !sender.settings.login.isReady && (wasRefused || !sameForAllUsers.has(call.path));
   const refusal = needsLogin ? await logIn(sender, call.deadlineMs, call.signal) : null;
   // `route` was picked before the login. If a request to that member, such as the login itself, is now overdue, the
-  // member may hang. So pick the endpoint again.
+  // member may be hung. In that case, pick the endpoint again.
   const isLeft = needsLogin && route.health.isLate;
   if (refusal === null) return sender.attempt(call, isLeft ? sender.pick(call.to) : route, tried);
   // If an earlier attempt has an unknown outcome, report that instead of the login error.

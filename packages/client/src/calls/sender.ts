@@ -82,9 +82,9 @@ export class Sender implements LegSender {
       const { ticket } = call;
       const earlier = order.routeToFollow(ticket);
       const followed = this.endpoints.routes.find((each) => each === earlier) ?? route;
-      // The write may be able to go out at once if it uses the same endpoint as the earlier write to its keys. Use that
-      // endpoint only if this call has not tried it yet. A call backs off only after it has tried all endpoints, so a
-      // call that kept returning to one endpoint would retry without any pause.
+      // If this write uses the same endpoint as the earlier write to its keys, it may not have to wait for that write.
+      // But use that endpoint only if this call has not tried it yet. A call backs off only after it has tried all
+      // endpoints, so a call that kept returning to one endpoint would retry without any pause.
       if (!tried.has(followed) && call.maySend(order, followed)) {
         route = followed;
       } else {
@@ -124,8 +124,9 @@ export class Sender implements LegSender {
 
   /**
    * Sends a request, and hedges it to other members if the first member is slow to answer. Never throws synchronously,
-   * because the call would leak its slot. Rejects only on an unexpected error in a connection, or if the request
-   * commits a transaction whose reads were made before the cluster was restored.
+   * because the call's concurrency slot would then never be released. Rejects only in two cases:
+   * - A connection has an unexpected error.
+   * - The request commits a transaction, and the cluster was restored from a backup after that transaction's reads.
    */
   send(request: Sendable, route: Route): Promise<Delivery> {
     this.#trail.note(request, route);
@@ -215,8 +216,9 @@ export class Sender implements LegSender {
   ): CallFailure {
     this.cluster.noteFailure(endpoint, failure);
     const known = { condition: connection.condition?.(), ...failure };
-    // The failure looks as if only one side speaks TLS, but a member has answered at this endpoint before, so the TLS
-    // settings are right. The endpoint must be a load balancer with no member behind it. Report `unavailable`.
+    // `tls-mismatch` suggests that only one side speaks TLS. But if a member has answered at this endpoint before, the
+    // TLS settings are right, and the endpoint must be a load balancer that now has no member behind it. Report
+    // `unavailable` in that case.
     if (known.connectionCode === 'tls-mismatch' && health.hasWorked) known.connectionCode = 'unavailable';
     return judgeFailure(known, kind, endpoint.address, this.settings.responseMaxBytes, request);
   }

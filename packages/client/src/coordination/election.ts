@@ -106,7 +106,8 @@ export async function* observeLeaders(
       }
       for await (const event of watch) {
         if (owner === null && !isCandidate(event.entry, prefix.length)) continue;
-        // After the first candidate has entered, or the leader's key was deleted, read the owner again.
+        // Leave this loop to read the owner again in two cases: a first candidate has entered the empty queue, or the
+        // leader's key was deleted.
         if (owner === null || event.type === 'delete') break;
         last = event.entry;
         yield toLeader(event.entry);

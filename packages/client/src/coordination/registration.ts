@@ -35,7 +35,10 @@ const attemptsMax = 3;
  */
 const sharersMax = 100;
 
-/** Each client's open registrations, by full key, in the order of their calls. */
+/**
+ * The open registrations of each client, by key (including any namespace prefix). Each list is in the order of the
+ * `register` calls.
+ */
 const openRegistrations = new WeakMap<Caller, Map<string, KeptRegistration[]>>();
 
 /**
@@ -61,13 +64,15 @@ export type Registration = AsyncDisposable & {
 };
 
 /**
- * The key's lease identifies the registration that owns the key. A new registration takes the key over once. What
- * happens to the registration that had the key depends on its client and its value:
+ * Implements `Registration`. The key belongs to the registration whose lease it is attached to.
+ *
+ * A new registration takes the key over from any registration that has it, but does so only once. What happens to the
+ * displaced registration depends on whether it has the same client and the same value as the new one:
  * - Another client: the displaced registration waits until the key is gone, so that the two never fight over the key.
  * - The same client, another value: the displaced registration is closed. It is closed after the takeover, so the key
  *   is never absent.
- * - The same client, the same value: the registrations share the key. When one ends, it moves the key to the lease of
- *   another.
+ * - The same client, the same value: the registrations share the key. When one of them ends, it moves the key to the
+ *   lease of another that is still open.
  *
  * Closing a registration revokes only its own leases, so closing cannot delete a successor's key.
  */
@@ -83,9 +88,9 @@ export class KeptRegistration implements Registration {
   /** Leases that are no longer renewed. After an outage, one of them may still exist in the cluster and hold the key. */
   #lostLeases: Lease[] = [];
   /**
-   * `ClusterGuard.generation` when this registration last had the key, or null if it never had it. That number rises
-   * when the cluster is restored from a backup. The registration then overwrites the key even if another lease holds
-   * it, because that lease comes from the backup, and its process may be dead.
+   * The value of `ClusterGuard.generation` when this registration last had the key, or null if it never had the key.
+   * The generation rises when the cluster is restored from a backup. After such a rise, the registration overwrites the
+   * key even if the key is attached to another lease. That lease comes from the backup, and its process may be dead.
    */
   #generation: number | null = null;
   /**
@@ -210,7 +215,7 @@ export class KeptRegistration implements Registration {
     this.#ready.resolve();
   }
 
-  /** Never rejects. */
+  /** Closes this registration because a later one has replaced it. Resolves `ready` first. Never rejects. */
   async #closeAsReplaced(): Promise<void> {
     this.#becomeReady();
     await this.#attempted.promise;
@@ -228,7 +233,8 @@ export class KeptRegistration implements Registration {
         this.#lostLeases = [];
         this.#supervisor.clearProblem();
         this.#becomeReady();
-        // Not awaited here: `#end` waits until these registrations are closed.
+        // Close the registrations that this one replaces. There is no need to wait here, because `#end` waits until
+        // they are closed.
         for (const earlier of this.#outdated) void earlier.#closeAsReplaced();
       } else if (!this.#isOfReplacement(placement.holder)) {
         this.#supervisor.reportProblem(this.#takenByAnother());
@@ -248,9 +254,9 @@ export class KeptRegistration implements Registration {
     const { revision, items } = await this.#client.rangePage({ key }, { signal });
     const { lease: holder = 0n, modRevision = 0 } = items[0] ?? {};
     if (holder === lease.id || this.#isOfSuccessor(holder)) return { lease, holder, revision };
-    // On a retry, accept the key as it is if another registration of this client has written the same value. When many
-    // such registrations start at once, only one conditional put succeeds at each attempt. If they all kept writing,
-    // most would run out of attempts.
+    // On a retry, do not write if another registration of this client has already written the same value. When many
+    // registrations with the same key and value start at once, only one of their conditional puts succeeds in each
+    // round. If all the others tried to write again, most of them would run out of attempts.
     if (isRetry && this.#sharedLease(holder)?.lost.aborted === false) return { lease, holder, revision };
     try {
       // The condition on `modRevision` matters if this request is delayed: the put must not overwrite the key after a
@@ -310,8 +316,8 @@ export class KeptRegistration implements Registration {
   async #end(): Promise<void> {
     this.#ready.reject(this.#supervisor.signal.reason);
     // Close the earlier registrations that this one replaces. Otherwise one of them would see the key disappear, and
-    // write its old value again. Leave an earlier registration open if `ready` has resolved neither for it nor for this
-    // one, as when both were made during an outage.
+    // write its old value again. There is one exception: an earlier registration stays open if its `ready` and this
+    // registration's `ready` are both unresolved, as when both were made during an outage.
     const replaced = this.#isAccepted
       ? this.#outdated.filter((earlier) => this.#isReady || earlier.#isReady)
       : [];

@@ -27,9 +27,10 @@ export type TracedCall = {
   /** The option `label` of `transact`. */
   label?: string;
   /**
-   * The `host:port` that answered the call's latest request, or that was tried last. Set only while the event `start`
-   * has a subscriber. Never set for a `set` or `remove` that goes to all voters at once (replication mode `nilext`).
-   * The `client` of an embedded member never sets it.
+   * The `host:port` that answered the call's latest request, or that was tried last. This field is set only while the
+   * channel's `start` event has a subscriber. It is never set in these cases:
+   * - The call is a `set` or `remove` that goes to all voters at once (replication mode `nilext`).
+   * - The call is made by the `client` of an embedded member.
    */
   endpoint?: string;
 };
@@ -69,7 +70,7 @@ export type EndpointMessage = {
  * outlive the call that caused it.
  */
 export type BackgroundMessage = {
-  /** Such as `job`, `lease` or `connection`. */
+  /** The kind of background work, such as `job`, `lease` or `connection`. */
   readonly name: string;
   /**
    * Starts the work. A subscriber may replace `run` with a wrapper that calls the original in another async context and
@@ -78,7 +79,10 @@ export type BackgroundMessage = {
   run: () => unknown;
 };
 
-/** The messages of these errors may quote an argument, a key or a stored value. */
+/**
+ * The codes of errors whose message may quote an argument, a key or a stored value. Subscribers get a general
+ * description of the code instead of such a message.
+ */
 const quoting: ReadonlySet<QuorateErrorCode> = new Set(['invalid-argument', 'invalid-value', 'conflict']);
 
 export function toTracedError(error: unknown): TracedError {

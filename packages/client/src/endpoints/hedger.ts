@@ -30,16 +30,20 @@ export interface LegSender {
  * leads to a proxy, the copy may reach another member, but it may also reach the same slow member.
  */
 const sameRouteTicks = 1_000 / tickMs;
-/** The most copies of a request in flight, counting the original, after a copy is sent on the same connection. */
+/**
+ * A copy may be sent on the same connection only while the request has fewer than this many copies in flight. The
+ * original counts as a copy.
+ */
 const sameRouteLegsMax = 3;
 
 /**
  * Sends a copy of an overdue request to another member, which is called hedging. The copies of a request form a `Race`,
  * and each copy is a `Leg`.
  *
- * A slow member may be unhealthy, but the whole cluster may also be overloaded or leaderless. So only one of the member's
- * overdue requests is copied at a time, as a trial, and a budget limits the trials. If the copy is answered while the
- * slow member still answers nothing, the member counts as silent, and all its overdue requests are copied.
+ * A slow member may be unhealthy. But it may also be slow because the whole cluster is overloaded or leaderless, and
+ * then copies do not help. So at first only one of the member's overdue requests is copied at a time. That copy is
+ * called a trial, and a budget limits the number of trials. If the trial is answered while the slow member still
+ * answers nothing, the member counts as silent, and all its overdue requests are copied.
  *
  * The cluster deduplicates the copies of a write in a client session. A duplicate gets the first result, or is refused
  * once the client has acknowledged that result. So a late copy cannot undo a later write.
@@ -111,9 +115,9 @@ export class Hedger {
       race.failedRoute = route;
       if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
       if (failure.advice === 'give-up') race.copiesLeft = 0;
-      // This write was copied to test whether its member is silent (the trial, see the class comment), and a copy has
-      // failed, which proves nothing. Allow one more copy even if the write has used up its copies, because later
-      // writes are queued behind it. Only the hedging budget limits how often this repeats.
+      // This write is the trial that tests whether its member is silent (see the class comment). One of its copies has
+      // failed, and that does not show whether the member is silent. Later writes are queued behind this write, so
+      // allow one more copy even if `copiesLeft` is 0. Only the hedging budget limits how often this repeats.
       else if (race.request.kind === 'session-write' && race.legs[0]?.route.health.trial === race)
         race.copiesLeft ||= 1;
       for (const { route: waiting } of race.legs) waiting.health.noteFailedCopy(race);
@@ -126,9 +130,9 @@ export class Hedger {
     if (start.hasSubscribers) traceEndpoint(race.request, route);
     race.resolve(new Delivery(route, token, result, hasOpenCopy));
     if (!isAnswer) return;
-    // The answer may be to a copy on the same connection as an earlier, still unanswered one. Such a copy has helped,
-    // so give its cost back to the hedging budget. A proxy without health checks keeps sending calls to a hung member,
-    // and without the refund, copying all those calls would use up the budget.
+    // Refund the hedging budget if the answered copy overtook an earlier copy on the same connection, because the
+    // copying has then helped. This matters behind a proxy without health checks, which keeps sending calls to a hung
+    // member. Without the refund, copying all those calls would use up the budget.
     for (const other of race.legs)
       if (other.route === route && other.sentTick < sentTick) this.#limits.refund();
     for (const { overdueTick, route: beaten } of race.legs) {
@@ -183,10 +187,11 @@ export class Hedger {
     // The client has dropped the token that this request was sent with, and has not logged in again yet. A copy would
     // carry no token, and a member could run it as another user: the one that the client's certificate names.
     if (!login.isReady && token !== login.token) return false;
-    // Checking a password is expensive, and a new client has no latency samples yet. Many clients that start together
-    // would all send needless copies of their logins. So copy a login only if one of these holds:
+    // Checking a password is expensive, so avoid needless copies of logins. A new client has no latency samples yet,
+    // and cannot tell whether its login is unusually slow. If many clients started together, they would all copy their
+    // logins. So copy a login only if one of these holds:
     // - The client has latency samples (`hasAnswers`).
-    // - The login's connection is not ready, or its route is retired.
+    // - The login's connection is not ready, or its route is retired (takes no new calls).
     // - The login may be copied on its own connection, because it has waited for `sameRouteTicks`.
     const isLogin = race.request.path === authService.methods.authenticate.path;
     return (
@@ -238,7 +243,8 @@ const noLegs: readonly Leg[] = [];
 /** Whether this failure should end the race now, instead of waiting for the other copies. */
 function decides({ error, advice }: CallFailure, { kind, path }: Sendable): boolean {
   if (advice !== 'give-up') return advice === 'log-in';
-  // If a member does not support batched gets, end the race, so that the gets are retried as single calls.
+  // A permanent failure of a read ends the race, except for `unimplemented`, since another member may have the method.
+  // For batched gets (`execute`), `unimplemented` ends the race too, so that the gets are retried as single calls.
   if (kind === 'read')
     return error.code !== 'unimplemented' || path === operationsService.methods.execute.path;
   // `answer-lost` means that this copy was a duplicate of a write whose answer was too large to keep. Wait for the copy

@@ -33,7 +33,7 @@ export type JobRules = {
 export type JobDefinition = Required<Omit<JobRules, 'lateMaxMs'>> & {
   readonly expression: string;
   readonly lateMaxMs: number | null;
-  /** When the expression and the time zone took effect, as an ISO date. No earlier time is due. */
+  /** When the expression and the time zone took effect, as an ISO date. The job has no due times before this date. */
   readonly since: string;
 };
 
@@ -75,8 +75,9 @@ export function isTooLate({ lateMaxMs }: JobDefinition, dueAt: Date, dateMs: num
 }
 
 /**
- * Returns the due time to handle next after `afterMs`, in milliseconds since 1970, or Infinity if there is none.
- * `dateMs` is the current time. The result is earlier than `dateMs` if a due time was missed.
+ * Returns the due time that the job should handle next, or Infinity if there is none. Only due times after `afterMs`
+ * are considered. `dateMs` is the current time, and the result is earlier than `dateMs` if a due time was missed. All
+ * times are in milliseconds since 1970.
  */
 export async function nextDueMs(job: JobDefinition, afterMs: number, dateMs: number): Promise<number> {
   const dueTimes = await DueTimes.of(job.expression, job.timeZone);
