@@ -20,6 +20,7 @@ import { Balancer } from './balancer.ts';
 import type { EngineHost } from './engine-host.ts';
 import type { Audience, MemberIdentity } from './run-observer.ts';
 import { type MemberParts, type Origin, type ProcessEnd, SimulatedMember } from './simulated-member.ts';
+import { SnapshotTransfers } from './snapshot-transfers.ts';
 
 /** The pause before a process that ended itself starts again, as with a service manager. */
 const restartDelayMs = 500;
@@ -44,6 +45,7 @@ export type ClusterParts = {
 export class Cluster {
   readonly kernel: Kernel;
   readonly network: Network;
+  readonly transfers: SnapshotTransfers;
   /** All current and former members. */
   readonly members: SimulatedMember[];
   /** The names of the hosts that have lost their data, and are no members again yet. */
@@ -69,6 +71,7 @@ export class Cluster {
       trace,
     });
     this.network.watchMessages((message) => audience.messageSent(message));
+    this.transfers = new SnapshotTransfers(plan, kernel, trace);
     this.#nextHost = plan.members;
     const identities = Array.from({ length: plan.members }, (_, host) => identityOf(host));
     const initialConfiguration = bootstrapConfiguration(identities);
@@ -281,6 +284,7 @@ export class Cluster {
       kernel,
       trace,
       network: this.network,
+      transfers: this.transfers,
       disk: new SimulatedDisk(plan.disk, seededRandom(plan.seed, `disk.${engineHost}`)),
       skew: { rate: plan.clockRates[identity.host] ?? 1, leapMs: 0, wallOffsetMs: 0 },
       engines: engineHostOf(engineHost),

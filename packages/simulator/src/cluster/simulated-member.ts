@@ -47,6 +47,7 @@ import type { EngineHost } from './engine-host.ts';
 import { MemberApi } from './member-api.ts';
 import { observeRenewals, withPeerRenewals } from './renewals.ts';
 import type { Audience, MemberIdentity } from './run-observer.ts';
+import type { SnapshotTransfers } from './snapshot-transfers.ts';
 import { storyLogger } from './story-logger.ts';
 
 /** The failure that ended a process. */
@@ -77,6 +78,7 @@ export type MemberParts = {
   readonly kernel: Kernel;
   readonly trace: Trace;
   readonly network: Network;
+  readonly transfers: SnapshotTransfers;
   readonly disk: SimulatedDisk;
   readonly skew: ClockSkew;
   readonly engines: EngineHost;
@@ -392,7 +394,7 @@ export class SimulatedMember {
       tickMs: plan.tickMs,
       retention: plan.retention,
       compaction: plan.compaction,
-      transfer: plan.transfer,
+      transfer: this.#parts.transfers.limits,
       clock: process.clock,
       random,
       logger: storyLogger(trace, name),
@@ -407,9 +409,14 @@ export class SimulatedMember {
         applyLagMaxEntries: 5000,
         spaceQuotaBytes: own?.quotaBytes ?? plan.quotaBytes ?? Number.MAX_SAFE_INTEGER,
       } satisfies SimulatedLimits as SimulatedLimits,
-      connect: (events, data) => this.#connect(process, withPeerRenewals(events, this.#parts.audience), data),
+      connect: (events, data) => this.#connect(process, this.#observed(events), data),
       observer: this.#observerOf(process),
     };
+  }
+
+  #observed(events: PeerEvents): PeerEvents {
+    const { audience, transfers } = this.#parts;
+    return transfers.observe(withPeerRenewals(events, audience));
   }
 
   #connect(process: Process, events: PeerEvents, { store, directory }: MemberData): PeerTransport {

@@ -6,6 +6,8 @@ import type { SlipFigures } from '../slips/run-slips.ts';
 export class Tally {
   /** The seeds of runs whose histories were too expensive to check. */
   readonly undecidedSeeds: number[] = [];
+  /** The seeds of runs in which a snapshot transfer extended a deadline. */
+  readonly slowTransferSeeds: number[] = [];
   readonly figures = {
     runs: 0,
     events: 0,
@@ -118,6 +120,7 @@ export class Tally {
       sum.undecided += 1;
       this.undecidedSeeds.push(plan.seed);
     }
+    if (figures.hadSlowTransfer) this.slowTransferSeeds.push(plan.seed);
     sum.slowestRecoveryMs = Math.max(sum.slowestRecoveryMs, figures.recoveryMs);
   }
 
@@ -155,7 +158,8 @@ export class Tally {
       `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
       `${sum.slipRuns} runs with slips: ${sum.slipWrites} writes in ${sum.slipTimelines} histories, ${sum.otherTimelineStops} stops for another history, ${sum.rollbackStops} for a rollback, ${sum.staleAlarms} alarms STALE, ${sum.slipReplacements} members replaced, ${sum.slipFaults} faults of links and disks, ${sum.slipRestores} restores`,
       `slowest recovery ${(sum.slowestRecoveryMs / 1000).toFixed(1)} s`,
-      `${sum.undecided} histories undecided${this.#seeds()}`,
+      `${this.slowTransferSeeds.length} runs needed the default transfer limits${listOf(this.slowTransferSeeds)}`,
+      `${sum.undecided} histories undecided${listOf(this.undecidedSeeds)}`,
     ].join('\n');
   }
 
@@ -180,8 +184,8 @@ export class Tally {
     sum.slipFaults += slips.faults;
     sum.slipRestores += slips.restores;
   }
+}
 
-  #seeds(): string {
-    return this.undecidedSeeds.length === 0 ? '' : ` (seeds ${this.undecidedSeeds.join(', ')})`;
-  }
+function listOf(seeds: readonly number[]): string {
+  return seeds.length === 0 ? '' : ` (seeds ${seeds.join(', ')})`;
 }

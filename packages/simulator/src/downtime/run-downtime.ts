@@ -14,6 +14,8 @@ import { KeyProber } from './key-prober.ts';
 /** Apart from the outage itself, the writes before it and the calls after it must end within this time. */
 const serviceMaxMs = 120_000;
 
+export type DowntimeResult = { readonly violation: Violation | null; readonly hadSlowTransfer: boolean };
+
 /**
  * Takes a cluster with the settings, the disks, the clock rates and the constant network faults of the plan through its
  * outages, and judges when its keys expire. The members run this release, and have neither a quota nor users.
@@ -22,7 +24,7 @@ export async function runDowntime(
   drawn: RunPlan,
   { outages }: DowntimePlan,
   lines: Trace,
-): Promise<Violation | null> {
+): Promise<DowntimeResult> {
   const plan: ClusterPlan = {
     ...drawn,
     spares: 0,
@@ -62,7 +64,7 @@ export async function runDowntime(
   });
   await kernel.run(Number.MAX_SAFE_INTEGER, () => outcome.isDone || outcome.violation !== null).catch(broken);
   trace.story('fault', 'the outages end');
-  return outcome.violation;
+  return { violation: outcome.violation, hadSlowTransfer: cluster.transfers.wasSlow };
 }
 
 class Downtime {
@@ -85,9 +87,15 @@ class Downtime {
     const { kernel, cluster } = this.#parts;
     cluster.startAll();
     for (const outage of outages) {
-      const limit = kernel.schedule((outage.forMs + serviceMaxMs) * 1000, () =>
-        this.#report({ property: 'liveness', explanation: `not all members serve around a ${outage.kind}` }),
-      );
+      const onDeadline = (): void => {
+        if (cluster.transfers.extendDeadline()) limit = kernel.schedule(serviceMaxMs * 1000, onDeadline);
+        else
+          this.#report({
+            property: 'liveness',
+            explanation: `not all members serve around a ${outage.kind}`,
+          });
+      };
+      let limit = kernel.schedule((outage.forMs + serviceMaxMs) * 1000, onDeadline);
       await this.#undergo(outage);
       kernel.cancel(limit);
     }

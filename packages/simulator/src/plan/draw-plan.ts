@@ -139,6 +139,7 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
     limits: drawLimits(seededRandom(seed, 'plan.limits')),
     compaction: drawCompaction(seededRandom(seed, 'plan.compaction')),
     transfer: drawTransfer(seededRandom(seed, 'plan.transfer'), workload.valueBytes),
+    waitsForTransfers: true,
     quotaBytes: drawQuota(seededRandom(seed, 'plan.quota'), workload, shape.engine, jobs),
     retention: drawRetention(seededRandom(seed, 'plan.retention')),
     tickMs: drawn.tickMs,

@@ -233,6 +233,8 @@ export type ClusterPlan = {
   /** Small thresholds, so that logs are often compacted and members often need snapshots. */
   readonly compaction: CompactionPolicy;
   readonly transfer: TransferLimits;
+  /** Whether a running snapshot transfer extends a deadline for progress: see `SnapshotTransfers`. Default false, as in scenarios. */
+  readonly waitsForTransfers?: boolean;
   /** Each member's space quota. The history may exceed it, and live data only with `ballast`. Default: none. */
   readonly quotaBytes?: number | undefined;
   /** By host. Default: all have the same limits. */

@@ -76,15 +76,22 @@ export class Recovery {
       this.#waiting.add(member);
       this.#ask(member);
     }
+    this.#awaitDeadline(0);
+    this.#converge();
+  }
+
+  #awaitDeadline(waitedMs: number): void {
+    const deadlineMs = waitedMs + this.#boundMs;
     this.#kernel.schedule(this.#boundMs * 1000, () => {
       if (this.#finished) return;
-      if (this.#mayBeFull && this.#cluster.usable.some(isFullOfAnswers)) {
-        this.#kernel.schedule(sessionsEndMs * 1000, () => this.#judge(this.#boundMs + sessionsEndMs));
+      if (this.#cluster.transfers.extendDeadline()) {
+        this.#awaitDeadline(deadlineMs);
+      } else if (this.#mayBeFull && this.#cluster.usable.some(isFullOfAnswers)) {
+        this.#kernel.schedule(sessionsEndMs * 1000, () => this.#judge(deadlineMs + sessionsEndMs));
       } else {
-        this.#judge(this.#boundMs);
+        this.#judge(deadlineMs);
       }
     });
-    this.#converge();
   }
 
   /** Sends requests to a member until it has served them, and starts again when its process has changed. */

@@ -71,6 +71,8 @@ export type RunFigures = {
   readonly recoveryMs: number;
   /** True if the search for a valid order reached its limit, so that the history may be correct or not. */
   readonly undecided: boolean;
+  /** True if a snapshot transfer has extended a deadline for progress. */
+  readonly hadSlowTransfer: boolean;
   readonly snapshots: SnapshotFigures;
   readonly locks: LockFigures;
   readonly access: AccessFigures;
@@ -145,6 +147,8 @@ class Run {
   readonly #snapshotCounts = new SnapshotCounts();
   #slips: SlipFigures | null = null;
   #undecided = false;
+  /** Whether the slips or the outages had a slow snapshot transfer. They have clusters of their own. */
+  #hadSlowTransfer = false;
   #deaths = 0;
   #latestLeaderTerm = 0;
   #servingSinceUs: number | null = null;
@@ -269,6 +273,7 @@ class Run {
         deaths: this.#deaths,
         recoveryMs: this.#firstRecovery?.tookMs ?? 0,
         undecided: this.#undecided,
+        hadSlowTransfer: this.#hadSlowTransfer || this.#cluster.transfers.wasSlow,
         snapshots: this.#snapshotCounts.figures,
         locks: this.#locks.figures,
         access: this.#access.figures,
@@ -291,7 +296,8 @@ class Run {
   async #makeSlips(): Promise<void> {
     const { slips } = this.#plan;
     if (slips === undefined) return;
-    const { violation, figures } = await runSlips(this.#plan, slips, this.#trace);
+    const { violation, figures, hadSlowTransfer } = await runSlips(this.#plan, slips, this.#trace);
+    this.#hadSlowTransfer ||= hadSlowTransfer;
     this.#slips = figures;
     if (violation !== null) this.#report(violation);
   }
@@ -300,7 +306,8 @@ class Run {
   async #undergoDowntime(): Promise<void> {
     const { downtime } = this.#plan;
     if (downtime === undefined || this.#violation !== null) return;
-    const violation = await runDowntime(this.#plan, downtime, this.#trace);
+    const { violation, hadSlowTransfer } = await runDowntime(this.#plan, downtime, this.#trace);
+    this.#hadSlowTransfer ||= hadSlowTransfer;
     if (violation !== null) this.#report(violation);
   }
 

@@ -16,7 +16,8 @@ function overload(name: string, target: OverloadShape['target'], isVersion4: boo
     name,
     plan: (seed) => {
       const mode = modeOf(seed);
-      return withOverload(drawPlan(seed, quietChoices), { ...long, target, isVersion4, mode });
+      const quiet = { ...drawPlan(seed, quietChoices), waitsForTransfers: false };
+      return withOverload(quiet, { ...long, target, isVersion4, mode });
     },
     signs: [/succeeded\/refused\/late: .* \d+\/[1-9]\d+\//],
   };

@@ -32,6 +32,7 @@ export function planWith(
     durationMs: lastFaultMs + 2000,
     quotaBytes: undefined,
     retention: undefined,
+    waitsForTransfers: false,
     tickMs: 20,
     network: { ...drawn.network, delayMeanUs: 1000 },
     workload: { ...drawn.workload, thinkMeanMs: 20, deadlineMs: 1000 },

@@ -25,6 +25,7 @@ function outcome(plan: RunPlan, breaks: (plan: RunPlan) => boolean): RunResult {
       deaths: 0,
       recoveryMs: 0,
       undecided: false,
+      hadSlowTransfer: false,
       snapshots: { compactions: 0, compactedEntries: 0, installs: 0 },
       locks: { turns: 0, accepted: 0, refused: 0, overtaken: 0, sightings: 0 },
       access: { changes: 0, allowed: 0, refused: 0, watchersEnded: 0 },

@@ -122,9 +122,10 @@ export class HostControl {
     isTrue: () => boolean | Promise<boolean>,
     everyMs = 20,
   ): Promise<void> {
-    const { kernel, report } = this.#world;
-    const deadlineUs = kernel.nowUs + patienceMs * 1000;
+    const { kernel, transfers, report } = this.#world;
+    let deadlineUs = kernel.nowUs + patienceMs * 1000;
     for (let state = isTrue(); !(typeof state === 'boolean' ? state : await state); state = isTrue()) {
+      if (kernel.nowUs > deadlineUs && transfers.extendDeadline()) deadlineUs += patienceMs * 1000;
       if (kernel.nowUs > deadlineUs)
         report({
           property: 'liveness',

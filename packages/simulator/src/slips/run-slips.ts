@@ -1,5 +1,6 @@
 import { seededRandom } from '@quorate/raft/testing';
 import type { Violation } from '../cluster/run-observer.ts';
+import { SnapshotTransfers } from '../cluster/snapshot-transfers.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
 import { Network } from '../network/network.ts';
@@ -20,7 +21,11 @@ export type SlipFigures = JudgedFigures & {
   readonly restores: number;
 };
 
-export type SlipResult = { readonly violation: Violation | null; readonly figures: SlipFigures };
+export type SlipResult = {
+  readonly violation: Violation | null;
+  readonly figures: SlipFigures;
+  readonly hadSlowTransfer: boolean;
+};
 
 /**
  * Lets the operator make a slip with a cluster that has the settings, the disks and the constant network faults of the plan.
@@ -42,7 +47,8 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
     const explanation = error instanceof Error ? (error.stack ?? error.message) : String(error);
     report({ property: 'broken-run', explanation });
   };
-  const world = { plan, slips, kernel, trace, network: newNetwork(), random, report };
+  const transfers = new SnapshotTransfers(plan, kernel, trace);
+  const world = { plan, slips, kernel, trace, network: newNetwork(), transfers, random, report };
   const hosts: SlipHost[] = [];
   const judge = slips.kind === 'old-copies' ? new CopyJudge(world, hosts) : new SlipJudge(report, hosts);
   const isShared = slips.kind === 'shared-backup-url';
@@ -65,5 +71,5 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
   await kernel.run(Number.MAX_SAFE_INTEGER, () => outcome.isDone || outcome.violation !== null).catch(broken);
   trace.story('operator', 'ends the slips');
   const figures = { ...judge.figures, faults: troublemaker.faults, restores: backup?.restores ?? 0 };
-  return { violation: outcome.violation, figures };
+  return { violation: outcome.violation, figures, hadSlowTransfer: transfers.wasSlow };
 }

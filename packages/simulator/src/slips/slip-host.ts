@@ -268,10 +268,10 @@ export class SlipHost implements AskedHost {
   }
 
   #run(volume: Volume, owner: Identity, { life, bootstrapGuard }: ProcessParts): void {
-    const { plan, slips, kernel, trace, network, random } = this.#world;
+    const { plan, slips, kernel, trace, network, transfers, random } = this.#world;
     const { host, name } = volume.initialMember;
     const member = new SimulatedMember({
-      ...{ plan, kernel, trace, network, random, owner },
+      ...{ plan, kernel, trace, network, transfers, random, owner },
       identity: { host, name, id: owner.memberId },
       disk: volume.disk,
       engines: volume.engines,

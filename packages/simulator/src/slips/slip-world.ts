@@ -1,5 +1,6 @@
 import type { RandomStream } from '@quorate/raft/testing';
 import type { Report } from '../cluster/run-observer.ts';
+import type { SnapshotTransfers } from '../cluster/snapshot-transfers.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
 import type { Network } from '../network/network.ts';
@@ -13,6 +14,7 @@ export type SlipWorld = {
   readonly kernel: Kernel;
   readonly trace: Trace;
   readonly network: Network;
+  readonly transfers: SnapshotTransfers;
   readonly random: RandomStream;
   readonly report: Report;
 };
