@@ -115,7 +115,9 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
       }
     });
     const output = await follow(`${script}\n${steps.start}`);
-    await eventually('the pods are back', () => assert.equal(node.pods.length, length));
+    await eventually('the pods are back', () =>
+      assert.equal(node.pods.filter(({ container }) => container.command === undefined).length, length),
+    );
     return output;
   }
 
