@@ -20,7 +20,7 @@ export type TransferLimits = {
   /** The size of the chunk that one call fetches, at most `pieceMaxBytes`, and the number of calls at a time. */
   readonly chunkMaxBytes: number;
   readonly windowChunks: number;
-  /** The time limit of one call. */
+  /** The time limit of one call. A call for a chunk gets this time again for each earlier chunk that is still in flight. */
   readonly callTimeoutMs: number;
   /** The receiver's pause after a failed call, and the time without progress after which it gives up. */
   readonly retryMs: number;

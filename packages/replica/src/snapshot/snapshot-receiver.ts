@@ -172,12 +172,15 @@ export class SnapshotReceiver {
     start: number,
     signal: AbortSignal,
   ): AsyncIterable<Uint8Array> {
-    const { chunkMaxBytes, windowChunks } = this.#limits;
+    const { chunkMaxBytes, windowChunks, callTimeoutMs } = this.#limits;
     const window: Promise<Uint8Array>[] = [];
     for (let next = start; next < sizeBytes || window.length > 0; ) {
       while (next < sizeBytes && window.length < windowChunks) {
         const length = Math.min(chunkMaxBytes, sizeBytes - next);
-        const piece = this.#readPiece(from, { digest, draft }, next, length, signal);
+        // An answer queues behind those of the earlier calls. If a call timed out while its answer is queued, the
+        // retry would queue behind that answer too, and a slow link would carry only answers that nobody waits for.
+        const timeoutMs = callTimeoutMs * (window.length + 1);
+        const piece = this.#readPiece(from, { digest, draft }, next, length, signal, timeoutMs);
         piece.catch(() => undefined); // If an earlier one fails nobody waits for it.
         window.push(piece);
         next += length;
@@ -195,9 +198,10 @@ export class SnapshotReceiver {
     offset: number,
     length: number,
     signal: AbortSignal,
+    timeoutMs: number,
   ): Promise<Uint8Array> {
     const request = { type: 'snapshot-read', ...file, offset, maxBytes: length } as const;
-    const { bytes } = await this.#ask(from, request, signal);
+    const { bytes } = await this.#ask(from, request, signal, timeoutMs);
     if (bytes.length !== length) {
       const message = `asked for ${length} bytes of the snapshot at ${offset}, and got ${bytes.length}`;
       throw new PeerCallError('refused', message, { code: 'short-read', message });
@@ -209,8 +213,9 @@ export class SnapshotReceiver {
     from: MemberId,
     request: Request,
     signal: AbortSignal,
+    timeoutMs: number = this.#limits.callTimeoutMs,
   ): Promise<ResponseTo<Request>> {
-    const deadlineMs = this.#driver.clock.monotonicMs() + this.#limits.callTimeoutMs;
+    const deadlineMs = this.#driver.clock.monotonicMs() + timeoutMs;
     return this.#driver.callPeer(from, request, { deadlineMs, signal });
   }
 }
