@@ -82,4 +82,17 @@ export const snapshotMutations: readonly Mutation[] = [
     ],
     detectors: [simulate(10, '--scenario', 'half-written-snapshot')],
   },
+  {
+    name: 'chunk-offset-ignored',
+    fault: 'every chunk of a snapshot is read from the start of the file',
+    edits: [
+      {
+        file: `${replica}/snapshot/snapshot-source.ts`,
+        find: 'served.file.read(offset, ',
+        replace: 'served.file.read(0, ',
+      },
+    ],
+    // Ordinary seeds, to show that the extension of their deadlines does not hide a transfer that never succeeds.
+    detectors: [simulate(20, '--start', '41')],
+  },
 ];

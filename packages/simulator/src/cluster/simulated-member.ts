@@ -393,7 +393,7 @@ export class SimulatedMember {
       backup: this.hasHealthAndBackup ? this.#parts.backupOf?.(this.identity.host, process.life) : undefined,
       tickMs: plan.tickMs,
       retention: plan.retention,
-      compaction: plan.compaction,
+      compaction: this.#parts.transfers.compaction,
       transfer: this.#parts.transfers.limits,
       clock: process.clock,
       random,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toMemberId } from '@quorate/raft';
-import { defaultTransferLimits } from '@quorate/replica';
+import { defaultCompactionPolicy, defaultTransferLimits } from '@quorate/replica';
 import { Kernel } from '../kernel/kernel.ts';
 import { Trace } from '../kernel/trace.ts';
 import { drawPlan } from '../plan/draw-plan.ts';
@@ -31,25 +31,29 @@ test('a deadline stands, and the drawn limits stay, if no member has requested a
   await wait(6);
   await request('snapshot-open');
   assert.equal(transfers.extendDeadline(), false);
-  assert.deepEqual([transfers.limits, transfers.wasSlow], [drawn.transfer, false]);
+  assert.deepEqual([transfers.limits, transfers.compaction], [drawn.transfer, drawn.compaction]);
+  assert.equal(transfers.wasSlow, false);
 });
 
-test('a deadline during a transfer is extended with the default limits, and the plan is unchanged', async () => {
+test('a deadline during a transfer is extended with the default log tail and patience, and with the drawn chunks', async () => {
   const { transfers, request } = transfersOf(drawn);
-  const { limits } = transfers;
+  const { limits, compaction } = transfers;
   await request('snapshot-read');
   assert.equal(transfers.extendDeadline(), true);
-  assert.deepEqual([limits, transfers.wasSlow], [defaultTransferLimits, true]);
-  assert.notDeepEqual(drawn.transfer, defaultTransferLimits);
+  const { patienceMs, leaseMs } = defaultTransferLimits;
+  const { tailEntries, tailBytes } = defaultCompactionPolicy;
+  assert.deepEqual(limits, { ...drawn.transfer, patienceMs, leaseMs });
+  assert.deepEqual(compaction, { ...drawn.compaction, tailEntries, tailBytes });
+  assert.deepEqual([transfers.wasSlow, drawn], [true, drawPlan(1, { members: 3 })]);
 });
 
-test('a transfer that never ends gets five minutes', async () => {
+test('a transfer that never ends gets ten minutes', async () => {
   const { transfers, request, wait } = transfersOf(drawn);
   const extensions = [];
-  for (let minute = 0; minute <= 5; minute += 1) {
+  for (let minute = 0; minute <= 10; minute += 2) {
     await request('snapshot-read');
     extensions.push(transfers.extendDeadline());
-    await wait(60);
+    await wait(120);
   }
   assert.deepEqual(extensions, [true, true, true, true, true, false]);
 });

@@ -158,7 +158,7 @@ export class Tally {
       `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
       `${sum.slipRuns} runs with slips: ${sum.slipWrites} writes in ${sum.slipTimelines} histories, ${sum.otherTimelineStops} stops for another history, ${sum.rollbackStops} for a rollback, ${sum.staleAlarms} alarms STALE, ${sum.slipReplacements} members replaced, ${sum.slipFaults} faults of links and disks, ${sum.slipRestores} restores`,
       `slowest recovery ${(sum.slowestRecoveryMs / 1000).toFixed(1)} s`,
-      `${this.slowTransferSeeds.length} runs needed the default transfer limits${listOf(this.slowTransferSeeds)}`,
+      `${this.slowTransferSeeds.length} runs needed more time for a snapshot transfer${listOf(this.slowTransferSeeds)}`,
       `${sum.undecided} histories undecided${listOf(this.undecidedSeeds)}`,
     ].join('\n');
   }
