@@ -96,10 +96,7 @@ export class Attempt {
    * The `ifRevision` conditions that the commit must check in addition to the read set.
    *
    * A condition is left out if this attempt has read the key and found the required revision. The commit already checks
-   * that the keys in the read set are unchanged, which covers the condition. If such a key changes before the commit,
-   * the transaction retries as after any conflict, whereas a failed `ifRevision` condition would reject it at once. The
-   * retry can succeed, because the callback may take its `ifRevision` from the entry that it reads, and then passes the
-   * new revision.
+   * that the keys in the read set are unchanged, which covers the condition.
    */
   revisionConditions(): readonly RevisionCondition[] {
     if (this.#revisions.size === 0) return [];

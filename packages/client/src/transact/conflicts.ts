@@ -1,22 +1,43 @@
 import { decodeText } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import type { Comparison } from '../keys/compare.ts';
 import { holds } from '../keys/transaction.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { Attempt } from './attempt.ts';
 
-/** The error after the last attempt. A failed commit does not say which comparison was false, so this asks for each. */
+function readsOf(caller: Caller, { reads, snapshot }: Attempt): readonly Comparison[] {
+  return reads.comparisons(snapshot.state?.revision ?? 0, caller.sender.order.isChecked) ?? [];
+}
+
+/** The first comparison that is known to be false. A failed commit does not say which one was, so this asks for each. */
+async function firstFalse(
+  caller: Caller,
+  all: readonly Comparison[],
+  call: CallOptions,
+): Promise<Comparison | undefined> {
+  const answers = await Promise.allSettled(all.map((each) => holds(caller, each, call)));
+  return all[answers.findIndex((answer) => answer.status === 'fulfilled' && !answer.value)];
+}
+
+/** Whether another writer is known to have changed something that the attempt has read. */
+export async function hasOutdatedReads(
+  caller: Caller,
+  attempt: Attempt,
+  call: CallOptions,
+): Promise<boolean> {
+  return (await firstFalse(caller, readsOf(caller, attempt), call)) !== undefined;
+}
+
+/** The error after the last attempt. */
 export async function conflictOf(
   caller: Caller,
-  { reads, snapshot }: Attempt,
+  attempt: Attempt,
   call: CallOptions,
   attempts: number,
 ): Promise<QuorateError> {
-  const all = reads.comparisons(snapshot.state?.revision ?? 0, caller.sender.order.isChecked) ?? [];
-  const answers =
-    all.length === 1 ? [] : await Promise.allSettled(all.map((each) => holds(caller, each, call)));
-  const changed =
-    all[answers.findIndex((answer) => answer.status === 'fulfilled' && !answer.value)] ?? all[0];
+  const all = readsOf(caller, attempt);
+  const changed = (all.length === 1 ? undefined : await firstFalse(caller, all, call)) ?? all[0];
   const message = `others changed what the transaction had read during every attempt (${attempts})`;
   if (changed === undefined) return new QuorateError('conflict', message);
   const key = decodeText(changed.wire.key);
