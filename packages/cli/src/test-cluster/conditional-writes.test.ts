@@ -207,16 +207,22 @@ test('a transaction that chooses a new key from its reads runs again, although i
     }
   }));
 
-test('calls that have ignored ifRevision accept its digits, a bigint and false', () =>
+test('calls that have ignored ifRevision accept its digits, an ETag and a bigint, and warn of other values', (t) =>
   withTestCluster(options, async ({ client }) => {
-    for (const spell of [String, BigInt]) {
+    const warn = t.mock.method(process, 'emitWarning', () => undefined);
+    for (const spell of [String, BigInt, (revision) => `"${revision}"`, (revision) => `W/"${revision}"`]) {
       const given = { ifRevision: spell((await client.put('a', '1')).revision) } as never;
       await client.set('a', '2', given);
       await assert.rejects(client.set('a', '3', given), conflict);
     }
     await client.set('a', '4', { ifRevision: false } as never);
-    await assert.rejects(client.remove('a', { ifRevision: -1 }), { code: 'invalid-argument' });
-    assert.equal((await client.get('a'))?.text(), '4');
+    assert.deepEqual([(await client.get('a'))?.text(), warn.mock.callCount()], ['4', 0]);
+    for (const ifRevision of ['', NaN, '*', -1, true, ['12'], '"12']) {
+      await client.set('a', `after ${String(ifRevision)}`, { ifRevision } as never);
+      assert.equal((await client.get('a'))?.text(), `after ${String(ifRevision)}`);
+    }
+    assert.equal(warn.mock.callCount(), 1);
+    assert.match(String(warn.mock.calls[0]?.arguments[0]), /^ifRevision is not a revision/);
   }));
 
 test('expire obeys ifRevision, also in a new client that does not know the version of the cluster', () =>
@@ -298,6 +304,4 @@ test('a transaction without room for its ifRevisions checks them before its comm
     assert.match(String(warn.mock.calls.at(-1)?.arguments[0]), /not atomically/);
     await assert.rejects(copy(70), { ...conflict, key: 'to/0' });
     assert.equal((await client.get('to/69'))?.version, 1);
-    for (const ifRevision of ['', NaN]) await client.set('to/0', 'v', { ifRevision } as never);
-    assert.match(String(warn.mock.calls.at(-1)?.arguments[0]), /^ifRevision is NaN/);
   }));

@@ -1,28 +1,28 @@
 /** The option `ifRevision`: a write of one key takes effect only if the key still has that revision. */
 import type { Bytes } from '../bytes.ts';
 import { isGiven } from '../options/option-names.ts';
-import { describeArgument, QuorateError } from '../quorate-error.ts';
+import { QuorateError } from '../quorate-error.ts';
 import { compare, type Comparison } from './compare.ts';
 import { natural } from './read-options.ts';
 
 const warned = new Set<string>();
 
 /**
- * The revision that these options require, or undefined if they require none. Throws `invalid-argument`.
+ * The revision that these options require, or undefined if they require none.
  *
  * Only `put` and `delete` insist on a number. Other calls ignored the option in earlier releases, so working programs pass them
- * a bigint, the digits from a form, or the `false` of `isChecked && revision`. An empty field of a form gives `''`, and a missing
- * one can give NaN. Those set no condition, with a warning.
+ * a bigint, the digits from a form, an ETag, or the `false` of `isChecked && revision`. Any other value, such as `''`, `'*'` or
+ * -1, sets no condition, with a warning.
  */
 export function requiredRevision(options: { readonly ifRevision?: unknown } | null): number | undefined {
   const given = options?.ifRevision;
   if (!isGiven(given) || given === false) return undefined;
-  if (given === '' || Number.isNaN(given)) {
-    warnOfRevision(`ifRevision is ${describeArgument(given)}, so the write has no condition.`);
-    return undefined;
-  }
-  const isWhole = typeof given === 'bigint' || (typeof given === 'string' && /^\d+$/.test(given));
-  return natural('ifRevision', isWhole ? Number(given) : (given as number));
+  const digits = typeof given === 'string' ? /^(?:(\d+)|(?:W\/)?"(\d+)")$/.exec(given) : null;
+  const whole = digits?.[1] ?? digits?.[2] ?? (typeof given === 'bigint' ? given : undefined);
+  const revision = whole === undefined ? given : Number(whole);
+  if (typeof revision === 'number' && Number.isSafeInteger(revision) && revision >= 0) return revision;
+  warnOfRevision('ifRevision is not a revision, so the write has no condition. Give a whole number from 0.');
+  return undefined;
 }
 
 /** Warns that an `ifRevision` does not protect its write, once for each of the few messages. */
