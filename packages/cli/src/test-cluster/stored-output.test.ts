@@ -215,18 +215,11 @@ test('undefined fields, methods and instances that the schema rebuilds count as 
   assert.deepEqual(await cluster.client.values('').get('k'), { url: 'http://a/', n: 0 });
 });
 
-test('a misspelt mode is refused, and unrelated options only give a warning', async (t) => {
+test('a misspelt mode and unrelated options give a warning, and the view stores the input', async (t) => {
   await using cluster = await openTestCluster({ members: 1 });
   const warn = t.mock.method(process, 'emitWarning', () => {});
   const open = (options: unknown) => cluster.client.values('', libraries['zod 4']?.user, options as never);
-  for (const options of [
-    { store: 'ouput' },
-    { store: 'Output' },
-    { stores: 'output' },
-    { mode: 'output' },
-    'output',
-  ])
-    assert.throws(() => open(options), { code: 'invalid-argument' }, JSON.stringify(options));
+  assert.throws(() => open('output'), { code: 'invalid-argument' });
   for (const options of [
     null,
     false,
@@ -236,11 +229,14 @@ test('a misspelt mode is refused, and unrelated options only give a warning', as
     { store: new Map() },
     { stores: 2 },
     { directory: 'output' },
+    { store: 'ouput' },
+    { store: 'redis' },
+    { mode: 'output' },
   ]) {
     await open(options).put('k', { name: 'Ada' });
     assert.deepEqual(await cluster.client.values('').get('k'), { name: 'Ada' });
   }
-  assert.equal(warn.mock.callCount(), 3);
+  assert.equal(warn.mock.callCount(), 6);
 });
 
 test('an output whose state is in private fields is refused, because JSON would lose it', async () => {
