@@ -30,6 +30,12 @@ type Write = {
 
 /** A random choice between two values looks constant in this many runs once in a million times. */
 const runsMax = 20;
+/**
+ * Each run repeats the schema's lookups, and their backend may refuse many requests at once. So the runs follow each other for this long.
+ * After that, `concurrentMax` of them start together, because later writes of the key wait for this one, and could time out.
+ */
+const serialMaxMs = 1000;
+const concurrentMax = 4;
 /** A default that has been another constant in so many writes is derived from other fields, and is spared those runs. */
 const derivedMin = 8;
 const knownMax = 256;
@@ -148,8 +154,8 @@ async function classify(
   // Each key of a record is another name, so they are tried together first.
   if (await readsChangingSource(write, steady, reads)) {
     const groups = steady.length <= runsMax ? steady.map((path) => [path]) : byName(steady);
-    const areChanging = await Promise.all(groups.map((group) => readsChangingSource(write, group, reads)));
-    for (const path of groups.filter((_, index) => areChanging[index]).flat()) constant.delete(path);
+    for (const group of groups)
+      if (await readsChangingSource(write, group, reads)) for (const path of group) constant.delete(path);
   }
   const untried = [...constant].filter((path) => !isDerived(known, path));
   // Only a schema that awaits can have read the clock unseen. The others need not wait for it.
@@ -322,7 +328,7 @@ function labelOf(tree: unknown, path: Path): string {
 
 /**
  * The fields that are seen to differ from the first run, when the schema runs on the same input again. With `later`, the last run is
- * a millisecond later. One run often settles the question. If it does not, the other runs of an asynchronous schema start together.
+ * a millisecond later. The runs follow each other, unless an asynchronous schema is slow: see `serialMaxMs`.
  */
 async function varying(
   { given, first, trial, isAsync }: Write,
@@ -343,6 +349,10 @@ async function varying(
     else for (const path of paths) if (!agreeAt(first.output, output, path)) found.add(path);
   };
   const isOpen = (): boolean => isConclusive && runs < runsMax && found.size < paths.length;
-  while (isOpen()) await Promise.all(Array.from({ length: isAsync && runs > 0 ? runsMax - runs : 1 }, run));
+  const serialUntilMs = performance.now() + serialMaxMs;
+  while (isOpen()) {
+    const isSlow = isAsync && performance.now() > serialUntilMs;
+    await Promise.all(Array.from({ length: isSlow ? Math.min(concurrentMax, runsMax - runs) : 1 }, run));
+  }
   return { generated: [...found], isConclusive };
 }

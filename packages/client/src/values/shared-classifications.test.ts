@@ -11,12 +11,13 @@ function schemaWith(
   defaults: (given: Fields) => Fields,
   lookUp: (value: Fields) => Promise<unknown> = () => setImmediate(),
 ) {
-  const counts = { runs: 0, running: 0, rounds: 0 };
+  const counts = { runs: 0, running: 0, runningMax: 0, rounds: 0 };
   const validate = async (input: unknown) => {
     const value = { ...(input as Fields), ...defaults(input as Fields) };
     counts.runs += 1;
     if (counts.running === 0) counts.rounds += 1;
     counts.running += 1;
+    counts.runningMax = Math.max(counts.runningMax, counts.running);
     await lookUp(value).finally(() => (counts.running -= 1));
     return { value };
   };
@@ -53,11 +54,17 @@ for (const [kind, [defaults, storedNames, runsMax]] of Object.entries(kinds)) {
   });
 }
 
-test('the trial runs of an asynchronous schema do not wait for each other', async () => {
-  const { counts, stored } = schemaWith(({ role = 'user' }) => ({ role }));
-  await stored({});
-  assert(counts.runs >= 20 && counts.rounds <= 6, JSON.stringify(counts));
-});
+for (const [lookupMs, expected] of [
+  [40, { runningMax: 1, rounds: 24 }],
+  [300, { runningMax: 4, rounds: 12 }],
+] as const) {
+  test(`with a lookup of ${lookupMs} ms, one write makes at most ${expected.runningMax} at once`, async (t) => {
+    const { counts, stored } = schemaWith(({ role = 'user' }) => ({ role }));
+    t.mock.method(performance, 'now', () => counts.rounds * lookupMs);
+    await stored({});
+    assert.deepEqual(counts, { runs: 24, running: 0, ...expected });
+  });
+}
 
 test('concurrent writes do not share a result if only one branch of a union reads the clock', async () => {
   const { stored } = schemaWith(({ kind, isOld = kind === 'clock' && Date.now() < 0 }) => ({ isOld }));
