@@ -246,7 +246,7 @@ test('a large conditional put with a TTL returns its own lease, although the key
     const client = cluster.client.namespace('shop/');
     const { held } = await client.lock('lock');
     const put = (size: number) => client.put('a', 'x'.repeat(size), { held, ttlSeconds: 600 });
-    const puts = Promise.all([100_000, 1025, 1024, 100_000].map(put));
+    const puts = Promise.all([100_000, 40_000, 40_000, 1024, 100_000].map(put));
     for (const { revision, lease } of await puts) {
       assert.notEqual(lease, 0n);
       assert.equal((await client.get('a', { revision }))?.lease, lease);
@@ -254,6 +254,25 @@ test('a large conditional put with a TTL returns its own lease, although the key
     const last = put(100_000);
     await client.close();
     assert.equal((await last).lease, (await cluster.client.get('shop/a'))?.lease);
+  }));
+
+test('conditional puts with a TTL need no second request while their values have at most 60 KiB together', () =>
+  withTestCluster(options, async ({ client }) => {
+    const given = { ifRevision: 0, ttlSeconds: 600 };
+    /** A put that makes a second request resolves after a later write of its key. */
+    const orderOf = async (key: string, sizes: number[]) => {
+      const order: number[] = [];
+      const puts = sizes.map((size, n) => client.put(`${key}${n}`, 'x'.repeat(size), given));
+      const later = client
+        .delete(`${key}${sizes.length - 1}`, { ifRevision: 1 })
+        .catch((error) => error.code);
+      await Promise.all([...puts, later].map((call, n) => call.then(() => order.push(n))));
+      return order;
+    };
+    await client.put('first', '');
+    assert.deepEqual(await orderOf('a', [30_000, 30_000]), [0, 1, 2]);
+    assert.deepEqual(await orderOf('b', [30_000, 30_000, 2000]), [0, 1, 3, 2]);
+    assert.deepEqual(await orderOf('c', [60_000]), [0, 1]);
   }));
 
 test('large conditional puts with a TTL get their answers after the leader has died', () =>
@@ -274,7 +293,7 @@ test('a large conditional put with a TTL finds its lease after a compaction', ()
   withTestCluster(options, async ({ client }) => {
     const { revision } = await client.put('first', '');
     const [{ lease }] = await Promise.all([
-      client.put('a', 'x'.repeat(2000), { ifRevision: 0, ttlSeconds: 600 }),
+      client.put('a', 'x'.repeat(70_000), { ifRevision: 0, ttlSeconds: 600 }),
       client.put('b', '', { ifRevision: 0 }),
       client.compact(revision + 2),
     ]);
@@ -285,7 +304,11 @@ test('a large conditional put with a TTL succeeds although its signal is aborted
   withTestCluster(options, async ({ client }) => {
     const cancel = new AbortController();
     await client.put('first', '');
-    const put = client.put('a', 'x'.repeat(2000), { ifRevision: 0, ttlSeconds: 600, signal: cancel.signal });
+    const put = client.put('a', 'x'.repeat(70_000), {
+      ifRevision: 0,
+      ttlSeconds: 600,
+      signal: cancel.signal,
+    });
     await assert.rejects(client.put('a', 'later', { ifRevision: 1 }), conflict);
     cancel.abort();
     assert.equal((await put).lease, (await client.get('a'))?.lease);

@@ -21,8 +21,15 @@ import { readPage } from './read-page.ts';
 import type { RangePage } from './read-options.ts';
 import { sendTransaction, type TransactionResult } from './transaction.ts';
 
-/** A member stores the answer to each write for retries, on its disk too. So the answer must not repeat a larger value. */
-const readBackMaxBytes = 1024;
+/**
+ * In a transaction, only a read with the value names the key's new lease. A member stores that answer for retries, on its disk too,
+ * and keeps none above 64 KiB. So the values that a client reads back at one time have at most this size together. Beyond that, a put
+ * reads its lease with a second request, which costs a round trip and can fail.
+ */
+const readBackMaxBytes = 60 * 1024;
+/** A value up to this size is always read back, and is not counted. */
+const smallMaxBytes = 1024;
+const readBackBytes = new WeakMap<Caller['sender'], number>();
 
 export async function putConditionally(
   caller: Caller,
@@ -34,9 +41,9 @@ export async function putConditionally(
 ): Promise<PutResult> {
   const { ttlSeconds } = put;
   const expiring = isGiven(ttlSeconds) ? toExpiringPut(key, value, ttlSeconds, put) : null;
-  // In a transaction, only a read with the value names the new lease. For a large value, that read follows the transaction.
-  // The transaction still reads the key without its value, so that a user who may not read it is refused before the write.
-  const isLarge = expiring !== null && expiring.value.length > readBackMaxBytes;
+  using readBack = reserveReadBack(caller, expiring?.value.length ?? 0);
+  // Even without the value, the transaction reads the key, so that a user who may not read it is refused before the write.
+  const isLarge = readBack === null;
   const operations: RequestOp['request'][] =
     expiring === null
       ? [{ $case: 'requestPut', requestPut: toPutRequest(key, value, put) }]
@@ -51,6 +58,15 @@ export async function putConditionally(
   const entry = read?.kind === 'range' ? read.items[0] : undefined;
   const lease = entry && remaining ? await readLease(caller, entry, remaining) : (entry?.lease ?? 0n);
   return withJson({ revision, previous: written.previous, lease });
+}
+
+/** Counts a value as being read back until disposal. Null if it does not fit into `readBackMaxBytes`. */
+function reserveReadBack({ sender }: Caller, valueBytes: number): Disposable | null {
+  const bytes = valueBytes > smallMaxBytes ? valueBytes : 0;
+  const current = (): number => readBackBytes.get(sender) ?? 0;
+  if (current() + bytes > readBackMaxBytes) return null;
+  readBackBytes.set(sender, current() + bytes);
+  return { [Symbol.dispose]: () => void readBackBytes.set(sender, current() - bytes) };
 }
 
 /**

@@ -132,7 +132,7 @@ export class Application {
     });
   }
 
-  /** A conditional put of this size reads its new lease with a second request. */
+  /** A conditional put with a TTL reads its value back, to learn its new lease. */
   async #putLarge(): Promise<void> {
     const { client } = this.#program;
     await this.#ledger.write(this.#program, 'large conditional put', 1, async (id, call) => {
