@@ -188,25 +188,6 @@ test('a transaction that takes ifRevision from its own reads runs again after a 
     assert.equal((await client.get('k/7'))?.text(), 'second');
   }));
 
-test('a transaction that chooses a new key from its reads runs again, although its ifRevision is stale too', () =>
-  withTestCluster(options, async (cluster) => {
-    const { client: other } = cluster.startProcess('other');
-    // With 127 further reads, the commit has no room for the ifRevision.
-    for (const furtherReads of [0, 127]) {
-      const prefix = `${furtherReads}/`;
-      const order = (client, meanwhile) =>
-        client.namespace(prefix).transact(async (tx) => {
-          await Promise.all(Array.from({ length: furtherReads }, (_, n) => tx.get(`other/${n}`)));
-          const id = await tx.increment('next-id');
-          await meanwhile(id);
-          tx.put(`order/${id}`, '', { ifRevision: 0 });
-          return id;
-        });
-      assert.equal(await order(cluster.client, (id) => id === 1 && order(other, () => undefined)), 2);
-      assert.equal((await cluster.client.get(`${prefix}order/1`))?.version, 1);
-    }
-  }));
-
 test('calls that have ignored ifRevision accept its digits, an ETag and a bigint, and warn of other values', (t) =>
   withTestCluster(options, async ({ client }) => {
     const warn = t.mock.method(process, 'emitWarning', () => undefined);
@@ -327,4 +308,23 @@ test('a transaction without room for its ifRevisions checks them before its comm
     assert.match(String(warn.mock.calls.at(-1)?.arguments[0]), /not atomically/);
     await assert.rejects(copy(70), { ...conflict, key: 'to/0' });
     assert.equal((await client.get('to/69'))?.version, 1);
+  }));
+
+test('a transaction that chooses a new key from its reads runs again, although its ifRevision is stale too', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client: other } = cluster.startProcess('other');
+    // With 127 further reads, the commit has no room for the ifRevision.
+    for (const furtherReads of [0, 127]) {
+      const prefix = `${furtherReads}/`;
+      const order = (client, meanwhile) =>
+        client.namespace(prefix).transact(async (tx) => {
+          await Promise.all(Array.from({ length: furtherReads }, (_, n) => tx.get(`other/${n}`)));
+          const id = await tx.increment('next-id');
+          await meanwhile(id);
+          tx.put(`order/${id}`, '', { ifRevision: 0 });
+          return id;
+        });
+      assert.equal(await order(cluster.client, (id) => id === 1 && order(other, () => undefined)), 2);
+      assert.equal((await cluster.client.get(`${prefix}order/1`))?.version, 1);
+    }
   }));
