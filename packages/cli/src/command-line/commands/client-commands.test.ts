@@ -269,6 +269,16 @@ test('status does not call members without client URLs unreachable, and believes
   assert.equal(code, 0);
 });
 
+test('status calls an initial member unreachable if it has never started and the others have client URLs', async (context) => {
+  const { cluster, quorate } = await start(context, 3);
+  const members = cluster
+    .member(0)
+    .members.map((each, at) => (at === 2 ? { ...each, clientUrls: [] } : each));
+  for (const member of cluster.members) member.members = members;
+  const { stdout } = await quorate(['status', '--endpoints', cluster.endpoints.slice(0, 2).join()]);
+  assert.match(stdout, /^member-3 +3 +unreachable$/m);
+});
+
 test('each kind of failure has its exit code and prints one line', async (context) => {
   const { cluster, quorate } = await start(context);
   const [member] = cluster.members;

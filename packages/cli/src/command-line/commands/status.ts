@@ -28,7 +28,7 @@ type Report = {
   readonly release: string | null;
   /** Why `status` is null; null if it is not. */
   readonly problem: string | null;
-  /** True if it has started, as its name shows, but has no URL at which it could be asked. It may be well. */
+  /** True if it has no client URL, in a cluster whose members need none. It may be healthy. */
   readonly isUnasked: boolean;
 };
 
@@ -57,7 +57,11 @@ export function addStatus(program: Command, cli: Invocation): void {
       severity === 'ok' ? [] : text,
     );
     const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
-    const reports = members.map(toReport);
+    // Embedded members need no client URL. Among servers, a member without one has never started.
+    const needsNoUrls = members.some(
+      ({ member, status }) => status !== null && member.clientUrls.length === 0,
+    );
+    const reports = members.map((member) => toReport(member, needsNoUrls));
     const urls = members.flatMap(({ endpoint }, at) =>
       reports[at]?.release === null ? [] : (endpoint ?? []),
     );
@@ -85,16 +89,12 @@ export function addStatus(program: Command, cli: Invocation): void {
   });
 }
 
-function toReport({
-  member,
-  name,
-  endpoint,
-  status,
-  detail,
-  problem,
-}: SurveyedMember<string | null>): Report {
+function toReport(
+  { member, name, endpoint, status, detail, problem }: SurveyedMember<string | null>,
+  needsNoUrls: boolean,
+): Report {
   const answer = { status: problem === null ? status : null, release: detail, problem };
-  const isUnasked = endpoint === null && member.name !== '';
+  const isUnasked = needsNoUrls && endpoint === null && member.name !== '';
   return { id: member.id, name, endpoint: endpoint && addressOf(endpoint), ...answer, isUnasked };
 }
 
