@@ -10,9 +10,9 @@ export function isOwnershipLease(id: bigint): boolean {
   return id >= firstId && id < firstId + idCount;
 }
 
-/** The id of an ownership lease, made of the low 40 bits of a random number. */
-export function ownershipLeaseId(randomBits: bigint): bigint {
-  return firstId + (randomBits % idCount);
+/** The id of an ownership lease, made of the low 40 bits of a number. */
+export function ownershipLeaseId(number: bigint): bigint {
+  return firstId + (number % idCount);
 }
 
 /** Moves an id that a member has chosen out of the reserved range. */

@@ -77,6 +77,17 @@ test('is not ready if it is closed first, whether or not the program asks', asyn
   await refusal;
 });
 
+test('without members, the ids of the leases of locks ascend, so that waiters sort in the order of arrival', async (context) => {
+  const { client } = await (await setUp(context)).open('a', {});
+  for (let n = 0; n < 10; n += 1) await client.lock(`locks/${n}`, { ttlSeconds: 3_600 });
+  const leases = (await Array.fromAsync(client.range({ prefix: 'locks/' }))).map(({ lease }) => lease);
+  assert.equal(leases.length, 10);
+  assert.deepEqual(
+    leases,
+    leases.toSorted((one, other) => Number(one - other)),
+  );
+});
+
 for (const isAlone of [true, false]) {
   const title = isAlone
     ? 'without members, downtime ends locks, leaderships, registrations and runs, but no lease that the program grants'
