@@ -79,6 +79,13 @@ for (const kind of ['process-death', 'power-loss'] as const) {
   });
 }
 
+test('a restore creates a missing directory whose path ends with a dot', async () => {
+  const fileSystem = new MemoryFileSystem(new MemoryDisk({ random }));
+  await DataDirectory.create({ fileSystem, path: `${path}/./`, identity }, async () => undefined);
+  assert.deepEqual(await fileSystem.list('/'), ['data']);
+  assert((await fileSystem.list(path)).includes('identity.json'));
+});
+
 test('a restore that fails leaves an empty directory empty, and an unfinished restore unfinished', async () => {
   for (const files of [[], ['restoring'], [`${stem}.tmp`]]) {
     const disk = await diskWith(...files);
