@@ -428,11 +428,11 @@ test('a fractional size is rounded up to whole bytes, and an exact one gains no 
     ['1.1 GiB', 1_181_116_007],
     ['0.001Ti', 1_099_511_628],
     ['1.500Gi', 1.5 * 2 ** 30],
-    ['1073741824.5', 2 ** 30 + 1],
+    ['1073741824.0', 2 ** 30],
     ['1.00000000000000000001Gi', 2 ** 30 + 1],
   ] as const)
     assert.equal(quotaOf(size), bytes, size);
-  for (const size of ['1.Gi', '.5Gi', '1.2.3Gi', '-1.2Gi', `${'9'.repeat(400)}.5Gi`])
+  for (const size of ['1.5', '1.5B', '1.Gi', '.5Gi', '1.2.3Gi', '-1.2Gi', `${'9'.repeat(400)}.5Gi`])
     assert.throws(() => quotaOf(size), /is no size/, size);
   assert.throws(() => parse({ flags: ['--max-request-bytes', '16.0000001Mi'] }), /is no size/);
 });

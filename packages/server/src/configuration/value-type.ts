@@ -150,7 +150,10 @@ export function byteSize(range: { min: number; max: number }): ValueType<number>
   const parseText = (value: string): number => {
     const match = /^([0-9]+)(?:\.([0-9]+))? ?([KMGT]i|)B?$/.exec(inDecimal(value));
     const [, whole, fraction = '', unit = ''] = match ?? [];
-    const bytes = whole === undefined ? Number.NaN : roundedUp(whole, fraction, byteUnits.get(unit) ?? 1);
+    // In `1.5`, the unit was forgotten. Rounding would turn that into a size of two bytes.
+    const lacksUnit = unit === '' && /[1-9]/.test(fraction);
+    const bytes =
+      whole === undefined || lacksUnit ? Number.NaN : roundedUp(whole, fraction, byteUnits.get(unit) ?? 1);
     if (!Number.isSafeInteger(bytes) || bytes < min || bytes > max) {
       throw new MalformedValue(`"${value}" is no size of ${limits}; write it as 1572864 or 1.5MiB`);
     }
