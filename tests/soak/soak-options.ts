@@ -127,7 +127,7 @@ export function parseSoakOptions(argv: readonly string[]): SoakOptions {
   };
 }
 
-function natural(text: string): number {
+export function natural(text: string): number {
   const value = Number(text);
   if (!Number.isSafeInteger(value) || value < 0) {
     throw new InvalidArgumentError('It must be an integer of 0 or more.');
@@ -135,7 +135,7 @@ function natural(text: string): number {
   return value;
 }
 
-function positive(text: string): number {
+export function positive(text: string): number {
   const value = Number(text);
   if (!(value > 0)) {
     throw new InvalidArgumentError('It must be a number above 0.');

@@ -21,7 +21,7 @@ const confidence = 3.09;
 const quarters = 4;
 /** Fewer observations, or a shorter time, say nothing. */
 const observationsMin = 24;
-const secondsMin = 600;
+const defaultSecondsMin = 600;
 const daySeconds = 86_400;
 
 /**
@@ -35,7 +35,10 @@ const daySeconds = 86_400;
  * They assume that observations do not depend on each other. A slow saw-tooth or a step, such as that of a new leader,
  * breaks that. But a leak also lifts the lowest value of each quarter of the time above that of the quarter before.
  */
-export function findTrend(life: readonly Observation[]): Trend | null {
+export function findTrend(
+  life: readonly Observation[],
+  secondsMin: number = defaultSecondsMin,
+): Trend | null {
   const settled = life.slice(Math.ceil(life.length / 2));
   const seconds = (settled.at(-1)?.seconds ?? 0) - (settled[0]?.seconds ?? 0);
   if (settled.length < observationsMin || seconds < secondsMin) return null;

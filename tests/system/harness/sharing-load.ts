@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lease, QuorateClient, Watch } from 'quorate';
 
 const patient = { timeoutMs: 240_000 };
-const pauseMs = 100;
 
 /** How many calls of each kind were acknowledged, and the last revision that the watch has delivered. */
 export type Progress = { increments: number; transactions: number; locks: number; revision: number };
@@ -22,15 +21,16 @@ export class SharingLoad {
   #isStopped = false;
   #isClosing = false;
 
-  static async start(client: QuorateClient, name: string): Promise<SharingLoad> {
+  /** Each of its loops waits `pauseMs` between two steps. */
+  static async start(client: QuorateClient, name: string, pauseMs = 100): Promise<SharingLoad> {
     const load = new SharingLoad(client, name, await client.grantLease({ ttlSeconds: 3_600, ...patient }));
     const watch = client.watch({ prefix: '' });
     await watch.ready;
     void load.#follow(watch);
     load.#loops = [
-      load.#repeat(async () => load.#increment()),
-      load.#repeat(async () => load.#transact()),
-      load.#repeat(async () => load.#writeUnderLock()),
+      load.#repeat(pauseMs, async () => load.#increment()),
+      load.#repeat(pauseMs, async () => load.#transact()),
+      load.#repeat(pauseMs, async () => load.#writeUnderLock()),
     ];
     return load;
   }
@@ -60,7 +60,7 @@ export class SharingLoad {
     [this.#isStopped, this.#isClosing] = [true, true];
   }
 
-  async #repeat(step: () => Promise<void>): Promise<void> {
+  async #repeat(pauseMs: number, step: () => Promise<void>): Promise<void> {
     try {
       for (; !this.#isStopped; await sleep(pauseMs)) await step();
     } catch (error) {

@@ -6,10 +6,11 @@ import { Worker } from 'node:worker_threads';
 import type { OpenMemberOptions } from 'quorate';
 import { endWithTests } from './command.ts';
 import { eventually, HopelessError } from './eventually.ts';
-import type { Answer, Commands, Request } from './sharing-program.ts';
+import type { Answer, CommandTable, Request } from './sharing-commands.ts';
+import type { Commands as DefaultCommands } from './sharing-program.ts';
 import { TemporaryDirectory } from './temporary-directory.ts';
 
-const program = join(import.meta.dirname, 'sharing-program.ts');
+const defaultProgram = join(import.meta.dirname, 'sharing-program.ts');
 /** The arguments of `node` for a program that imports `quorate`. */
 export const programArguments: readonly string[] = [
   '--conditions=quorate-source',
@@ -19,8 +20,8 @@ export const programArguments: readonly string[] = [
 /** `cluster` is a worker of `node:cluster`, whose primary is the test. */
 export type Kind = 'process' | 'cluster' | 'thread';
 
-/** A process or a thread that runs `sharing-program.ts`. */
-export class SharingProcess {
+/** A process or a thread that runs `sharing-program.ts`, or another program that calls `serveCommands`. */
+export class SharingProcess<Commands extends CommandTable<Commands> = DefaultCommands> {
   /** Resolves to the exit code, or to null after a signal. */
   readonly ended: Promise<number | null>;
   /** Its standard error, which has warnings and uncaught errors. */
@@ -29,7 +30,10 @@ export class SharingProcess {
   readonly #answers = new Map<number, (answer: Answer) => void>();
   #lastId = 0;
 
-  static start(kind: Kind): SharingProcess {
+  static start<Commands extends CommandTable<Commands> = DefaultCommands>(
+    kind: Kind,
+    program: string = defaultProgram,
+  ): SharingProcess<Commands> {
     const execArgv = [...programArguments];
     if (kind === 'thread') return new SharingProcess(new Worker(program, { execArgv, stderr: true }));
     const options = { execArgv, serialization: 'advanced', silent: true } as const;
@@ -53,10 +57,18 @@ export class SharingProcess {
   }
 
   /** Runs a command of the program. Rejects with its error, and with a `HopelessError` if the program ends first. */
-  async call<Name extends keyof Commands>(
+  async call<Name extends keyof Commands & string>(
     name: Name,
     ...args: Parameters<Commands[Name]>
   ): Promise<Awaited<ReturnType<Commands[Name]>>> {
+    return (await this.#request(name, args)) as Awaited<ReturnType<Commands[Name]>>;
+  }
+
+  async isHost(): Promise<boolean> {
+    return (await this.#request('isHost', [])) === true;
+  }
+
+  async #request(name: string, args: unknown[]): Promise<unknown> {
     const request: Request = { id: (this.#lastId += 1), name, args };
     const answered = new Promise<Answer>((resolve) => this.#answers.set(request.id, resolve));
     if (this.#child instanceof Worker) this.#child.postMessage(request);
@@ -66,14 +78,14 @@ export class SharingProcess {
     if (answer === null || typeof answer === 'number')
       throw new HopelessError(`process ${this.pid} has ended with ${answer} during ${name}\n${this.errors}`);
     if (answer.error !== undefined) throw Object.assign(new Error('the command failed'), answer.error);
-    return answer.result as Awaited<ReturnType<Commands[Name]>>;
+    return answer.result;
   }
 
   /** Ends the program. After `close` it must exit by itself. It must not have printed a warning or an error. */
   async end(how: 'kill' | 'close' | 'exit'): Promise<void> {
     if (how === 'kill') await this.kill();
     else {
-      await this.call(how);
+      await this.#request(how, []);
       assert.equal(await this.ended, 0, this.errors);
     }
     assert.equal(this.errors, '');
@@ -86,7 +98,12 @@ export class SharingProcess {
   }
 
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
-    assert.ok(!(this.#child instanceof Worker) && this.#child.kill(signal), this.errors);
+    const child = this.#child;
+    assert.ok(!(child instanceof Worker));
+    assert.ok(
+      child.kill(signal),
+      `process ${child.pid} has ended with ${child.exitCode ?? child.signalCode}\n${this.errors}`,
+    );
   }
 }
 
@@ -132,9 +149,11 @@ export class SharingProcesses implements AsyncDisposable {
 }
 
 /** Waits until one of the processes of a directory hosts its member. Fails if two do. */
-export async function hostOf(processes: readonly SharingProcess[]): Promise<SharingProcess> {
+export async function hostOf<Commands extends CommandTable<Commands>>(
+  processes: readonly SharingProcess<Commands>[],
+): Promise<SharingProcess<Commands>> {
   return eventually('a process hosts the member', async () => {
-    const answers = await Promise.all(processes.map(async (each) => each.call('isHost')));
+    const answers = await Promise.all(processes.map(async (each) => each.isHost()));
     const [host, second] = processes.filter((_, index) => answers[index]);
     if (second !== undefined) throw new HopelessError(`both ${host?.pid} and ${second.pid} host the member`);
     assert.ok(host !== undefined);

@@ -1,6 +1,7 @@
 // A program that opens a shared data directory, and runs the commands of a `SharingProcess`. It also runs as a worker thread.
 import { parentPort } from 'node:worker_threads';
 import { type EmbeddedMember, type OpenMemberOptions, openMember } from 'quorate';
+import { serveCommands } from './sharing-commands.ts';
 import { SharingLoad } from './sharing-load.ts';
 
 const patient = { timeoutMs: 240_000 };
@@ -75,18 +76,5 @@ const commands = {
 };
 
 export type Commands = typeof commands;
-export type Request = { readonly id: number; readonly name: keyof Commands; readonly args: unknown[] };
-export type Answer = { readonly id: number; readonly result?: unknown; readonly error?: object };
 
-async function answer({ id, name, args }: Request): Promise<Answer> {
-  try {
-    return { id, result: await Reflect.apply(commands[name], commands, args) };
-  } catch (error) {
-    const { message, code, stack } = error as NodeJS.ErrnoException;
-    return { id, error: { message, code, stack } };
-  }
-}
-
-const send = (message: Answer): unknown =>
-  parentPort === null ? process.send?.(message) : parentPort.postMessage(message);
-(parentPort ?? process).on('message', (request: Request) => void answer(request).then(send));
+serveCommands(commands);

@@ -1,0 +1,64 @@
+import { appendFileSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+export type Role = 'host' | 'guest';
+
+/** How a write is made to fail, if at all. `guarded` is a write under a lock, which may be lost. */
+export type WriteKind = 'patient' | 'bounded' | 'hasty' | 'aborted' | 'conditional' | 'guarded';
+
+export type WriteRecord = { readonly type: 'write'; readonly key: string; readonly kind: WriteKind } & (
+  | { readonly outcome: 'acknowledged'; readonly revision: number }
+  | { readonly outcome: 'none' | 'unknown'; readonly code: string }
+);
+
+/** A time in which a process certainly owned the lock, by the machine's monotonic clock, and the count that it wrote. */
+export type HoldingRecord = {
+  readonly type: 'holding';
+  readonly fromMs: number;
+  readonly untilMs: number;
+  readonly token: number;
+  readonly count: number;
+};
+
+export type RangeRecord = { readonly type: 'range'; readonly role: Role; readonly problem: string | null };
+
+export const sampledMeasures = ['heap', 'external', 'resident', 'descriptors'] as const;
+
+/** Memory is in MiB. */
+export type SampleRecord = {
+  readonly type: 'sample';
+  readonly role: Role;
+  readonly seconds: number;
+} & Readonly<Record<(typeof sampledMeasures)[number], number>>;
+
+export type JournalRecord = WriteRecord | HoldingRecord | RangeRecord | SampleRecord;
+
+const extension = '.journal';
+
+/** What one process has observed. A record is in the file when `append` returns, so it survives a kill. */
+export class Journal {
+  readonly #file: string;
+
+  constructor(directory: string, name: string) {
+    this.#file = join(directory, `${name}${extension}`);
+  }
+
+  append(record: JournalRecord): void {
+    appendFileSync(this.#file, `${JSON.stringify(record)}\n`);
+  }
+}
+
+/** Reads the records of one type from the journals of all processes, living or not. */
+export async function readJournals<Type extends JournalRecord['type']>(
+  directory: string,
+  type: Type,
+): Promise<Extract<JournalRecord, { type: Type }>[]> {
+  const names = (await readdir(directory)).filter((name) => name.endsWith(extension));
+  const texts = await Promise.all(names.map(async (name) => readFile(join(directory, name), 'utf8')));
+  // A line without its end is still being written, or its writer was killed.
+  const lines = texts.flatMap((text) => text.split('\n').slice(0, -1));
+  return lines
+    .map((line) => JSON.parse(line) as JournalRecord)
+    .filter((record): record is Extract<JournalRecord, { type: Type }> => record.type === type);
+}
