@@ -22,7 +22,7 @@ export type CompareOperands = {
 
 export type CompareProperty = keyof CompareOperands;
 
-/** A condition of a transaction. `compare`, `exists` and `missing` make it. */
+/** A condition of a transaction. Create one with `compare`, `exists` or `missing`. */
 export type Comparison = { readonly wire: WireCompare };
 
 /**
@@ -31,8 +31,8 @@ export type Comparison = { readonly wire: WireCompare };
  * Values are compared as bytes, not as numbers, so `'9'` is greater than `'20'`. For a bound on a number, use `min` and `max` of
  * `operation.increment`, or pad the numbers with zeros to one length.
  *
- * - For a key that does not exist, every property except the value counts as 0. A comparison with the value is false,
- *   even `!=`.
+ * - For a key that does not exist, every property except `value` counts as 0. A condition on `value` is then always
+ *   false, even with `!=`.
  * - For a range with keys, the condition is true if it is true for each of these keys.
  * - A range without keys is compared like a key that does not exist.
  */

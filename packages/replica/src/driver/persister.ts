@@ -62,7 +62,7 @@ export class Persister {
   }
 
   /**
-   * Whether any bytes of commands are queued or being written. If so, the `durable` event will follow their write.
+   * Whether any command data is queued or being written. If so, `durable` will be called once that data is on disk.
    */
   get isWriting(): boolean {
     return this.#queuedBytes > 0;

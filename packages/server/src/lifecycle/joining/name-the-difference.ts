@@ -21,8 +21,8 @@ export async function nameTheDifference(
       ? []
       : [advice`${flag('initial-cluster-token')} was ${found.token} and is now ${token}`]),
   ];
-  // `differences` can be empty, because earlier releases did not store the token in the directory. In that case, name
-  // both options that may have changed.
+  // `differences` can be empty, because earlier releases did not store `initial-cluster-token` in the data directory.
+  // In that case, either that option or `initial-cluster` may have changed, so the message names both.
   const difference =
     differences.length > 0
       ? joinAdvice(differences, ', ')
