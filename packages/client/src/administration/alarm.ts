@@ -16,7 +16,7 @@ export type Alarm = {
    * The kind of fault:
    * - `NOSPACE`: the member's space quota is used up. The cluster refuses writes.
    * - `CORRUPT`: the member's data differs from the data of other members. The member serves no requests.
-   * - `STALE`: the member or the backup holds writes that were acknowledged, and that the cluster lacks. No member
+   * - `STALE`: the cluster is missing acknowledged writes. The member or the backup still has those writes. No member
    *   serves requests.
    */
   readonly type: AlarmName;

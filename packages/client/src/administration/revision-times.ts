@@ -1,4 +1,6 @@
-/** When each revision was the current one, as one member has recorded it. Times are in milliseconds since 1970. */
+/**
+ * The time spans during which revisions were current, as recorded by one member. Times are in milliseconds since 1970.
+ */
 export type RevisionTimes = {
   readonly clusterId: bigint;
   readonly memberId: bigint;
