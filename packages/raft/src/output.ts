@@ -7,11 +7,11 @@ import type { Message, RefusalReason } from './message.ts';
  * What the caller must do after a step:
  *
  * 1. Send `messages` at once, in any order. They may be lost.
- * 2. Write each `persist` in the order of the steps, make it durable, then give the input `persisted`.
+ * 2. Write each `persist` in the order of the steps, and make it durable. Then pass a `persisted` input to the core.
  * 3. Send `messagesAfterPersist` only when `persist` of this output **and of every earlier output** is durable. These
- *    messages may be sent before or after the input `persisted` is given.
- * 4. Apply `entriesToApply` in order and give the input `applied`. Answer a read of `readsReady` once the entries up to
- *    its index are applied.
+ *    messages may be sent before or after the core receives the `persisted` input.
+ * 4. Apply `entriesToApply` in order. Then pass an `applied` input to the core. Answer each read in `readsReady` once
+ *    the entries up to that read's index are applied.
  *
  * No output repeats the requests of an earlier one.
  */
@@ -33,7 +33,8 @@ export type Output = {
 };
 
 /**
- * One write to the log on disk. If `entries` is not empty, first remove the stored entries from `entries[0].index` on.
+ * One write to the log on disk. If `entries` is not empty, first remove every stored entry whose index is
+ * `entries[0].index` or greater.
  */
 export type Persist = {
   /** The sequence number of this write. Each core numbers its writes consecutively, starting at 1. */

@@ -89,15 +89,15 @@ export async function* observeLeaders(
   const readOwner = async (): ReturnType<typeof ownerOf> => ownerOf(client, name, { signal });
   const end = signal ?? new AbortController().signal;
   for (let reads = 0; ; reads += 1) {
-    // The first read fails if the cluster cannot be reached. Later reads wait for the end of an outage, like the watch.
+    // The first read fails if the cluster is unreachable. Later reads, like the watch, wait until an outage ends.
     const { revision, owner } = await (reads === 0
       ? readOwner()
       : caller.sender.pauses.throughOutages(readOwner, end));
     const target = owner === null ? { prefix } : owner.key;
-    // Open the watch before yielding. A watch records which cluster the client is using when the watch is opened, and
-    // fails if that cluster is later restored from a backup. If the restore happened during the `yield` and the watch
-    // were opened afterwards, the watch would not fail. It would start at a revision from before the restore, and could
-    // miss a change of leader.
+    // Open the watch before yielding, because the cluster may be restored from a backup during the `yield`. Opening a
+    // watch records the cluster's identity, and the watch fails if the cluster is restored later. A watch opened after
+    // the restore would not fail. It would start at a revision from before the restore, and could miss a change of
+    // leader.
     const watch = client.watch(target, { startRevision: revision + 1, signal });
     try {
       if (owner !== null && (last === null || !isSameEntry(owner, last))) {

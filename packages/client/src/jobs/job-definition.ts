@@ -10,9 +10,9 @@ export type JobRules = {
   /** The time zone of the expression, such as `Europe/Berlin`. Default `UTC`. */
   readonly timeZone?: string;
   /**
-   * How to handle due times that were missed because no process was running, the cluster was unreachable, or the previous
-   * run took too long. `latest` runs only the latest missed time. `all` runs every missed time, one after the other.
-   * Default `latest`.
+   * How to handle due times that were missed because no process was running, the cluster was unreachable, or the
+   * previous run took too long. `latest` runs only the latest missed time. `all` runs every missed time, one after the
+   * other. Default `latest`.
    */
   readonly missed?: 'latest' | 'all';
   /**
@@ -23,13 +23,13 @@ export type JobRules = {
    */
   readonly lateMaxMs?: number;
   /**
-   * The most attempts for one due time. A run is attempted again only if its process died, lost contact with the cluster,
-   * or closed the job or client. Default 1: no second attempt.
+   * The maximum number of attempts for one due time. A run is retried only if the process that was running it died,
+   * lost contact with the cluster, or closed the job or the client. Default 1: no second attempt.
    */
   readonly attemptsMax?: number;
 };
 
-/** The rules of a job with every default filled in, as the store has them. */
+/** A job's rules as they are saved in the store, with every default filled in. */
 export type JobDefinition = Required<Omit<JobRules, 'lateMaxMs'>> & {
   readonly expression: string;
   readonly lateMaxMs: number | null;
@@ -61,15 +61,15 @@ export function hasSameRules(one: JobDefinition, other: JobDefinition): boolean 
 }
 
 /**
- * Returns the definition to store in place of `stored`. If the expression and the time zone are unchanged, it keeps the
- * old `since`, so that due times that were missed before the replacement still count.
+ * Returns the definition that replaces `stored`. If the expression and the time zone are unchanged, the result keeps
+ * `stored.since`, so the job can still catch up on due times that it missed before the replacement.
  */
 export function replaceDefinition(stored: JobDefinition | null, next: JobDefinition): JobDefinition {
   const hasSameTimes = stored?.expression === next.expression && stored.timeZone === next.timeZone;
   return hasSameTimes ? { ...next, since: stored.since } : next;
 }
 
-/** Whether it is too late for the run of a due time to begin. */
+/** Whether the run that was due at `dueAt` is too late to start at the time `dateMs`. */
 export function isTooLate({ lateMaxMs }: JobDefinition, dueAt: Date, dateMs: number): boolean {
   return lateMaxMs !== null && dateMs - dueAt.getTime() > lateMaxMs;
 }
