@@ -103,8 +103,9 @@ export class Transaction {
 /**
  * Sends a transaction. With `held`, the transaction writes only while that lock or leadership is held.
  *
- * `call.readIn` prevents a commit to a cluster that was restored after the transaction's reads. Do not pass it together
- * with `held`, because `readIn` is then ignored.
+ * `call.readIn` identifies the cluster history from which the transaction has read. If the cluster has since been
+ * restored from a backup, the transaction does not commit. Do not pass both `call.readIn` and `held`: with `held`,
+ * `call.readIn` is ignored.
  */
 export function sendTransaction(
   caller: Caller,
@@ -135,7 +136,10 @@ export async function holds(caller: Caller, comparison: Comparison, call: CallOp
   return (await sendTransaction(caller, { request, kind: 'read' }, call)).succeeded;
 }
 
-/** Checks `held` for a transaction that has written nothing. Rejects with `not-owner` if the ownership is lost. */
+/**
+ * Rejects with `not-owner` if the lock or leadership that `held` refers to has been lost. Use this check for a
+ * transaction that has written nothing.
+ */
 export async function checkHeld(caller: Caller, held: Comparison, call: CallOptions): Promise<void> {
   // Use the root caller, which adds no prefix, because the lock's key may be outside this namespace.
   if (!(await holds(caller.root, caller.pin(held), call))) throw notOwner('the transaction');
