@@ -115,9 +115,9 @@ export class Hedger {
       race.failedRoute = route;
       if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
       if (failure.advice === 'give-up') race.copiesLeft = 0;
-      // This write is the trial that tests whether its member is silent (see the class comment). One of its copies has
-      // failed, and that does not show whether the member is silent. Later writes are queued behind this write, so
-      // allow one more copy even if `copiesLeft` is 0. Only the hedging budget limits how often this repeats.
+      // The copies of this write test whether a slow member is silent (see "trial" in the class comment). One copy has
+      // failed, so the test has no result yet. Later writes are queued behind this write, so allow one more copy even
+      // if `copiesLeft` is 0. Only the hedging budget limits the number of such extra copies.
       else if (race.request.kind === 'session-write' && race.legs[0]?.route.health.trial === race)
         race.copiesLeft ||= 1;
       for (const { route: waiting } of race.legs) waiting.health.noteFailedCopy(race);
@@ -130,9 +130,9 @@ export class Hedger {
     if (start.hasSubscribers) traceEndpoint(race.request, route);
     race.resolve(new Delivery(route, token, result, hasOpenCopy));
     if (!isAnswer) return;
-    // Refund the hedging budget if the answered copy overtook an earlier copy on the same connection, because the
-    // copying has then helped. This matters behind a proxy without health checks, which keeps sending calls to a hung
-    // member. Without the refund, copying all those calls would use up the budget.
+    // If this copy was answered before an earlier copy on the same connection, hedging has helped. In that case, refund
+    // the hedging budget. The refund matters behind a proxy that has no health checks. Such a proxy keeps sending calls
+    // to a hung member, and copying all those calls would otherwise use up the budget.
     for (const other of race.legs)
       if (other.route === route && other.sentTick < sentTick) this.#limits.refund();
     for (const { overdueTick, route: beaten } of race.legs) {
@@ -187,12 +187,12 @@ export class Hedger {
     // The client has dropped the token that this request was sent with, and has not logged in again yet. A copy would
     // carry no token, and a member could run it as another user: the one that the client's certificate names.
     if (!login.isReady && token !== login.token) return false;
-    // Checking a password is expensive, so avoid needless copies of logins. A new client has no latency samples yet,
-    // and cannot tell whether its login is unusually slow. If many clients started together, they would all copy their
-    // logins. So copy a login only if one of these holds:
+    // Checking a password is expensive, so avoid needless copies of login requests. A new client has no latency samples
+    // yet, and cannot tell whether its login is unusually slow. Without this check, many clients that start together
+    // would all copy their login requests. So copy a login request only if one of these holds:
     // - The client has latency samples (`hasAnswers`).
-    // - The login's connection is not ready, or its route is retired (takes no new calls).
-    // - The login may be copied on its own connection, because it has waited for `sameRouteTicks`.
+    // - The request's connection is not ready, or the request's route is retired (takes no new calls).
+    // - The request has waited for `sameRouteTicks`, and `#mayShareRoute` allows a copy on the same connection.
     const isLogin = race.request.path === authService.methods.authenticate.path;
     return (
       !isLogin ||
@@ -205,9 +205,9 @@ export class Hedger {
 
   #mayShareRoute({ race, route, sentTick }: Leg): boolean {
     if (route.connection.spreadsCalls !== true || this.#tick - sentTick < sameRouteTicks) return false;
-    // Do not copy a write that travels on the connection's shared stream: the copy would use the same stream, and so
-    // reach the same member. A read may still be copied, because the server may be etcd, which has no such stream and
-    // gets each read as a separate call.
+    // If a write travels on the connection's shared stream, do not copy it on the same connection. The copy would use
+    // the same stream, and so reach the same member. A read may still be copied, because the server may be etcd. etcd
+    // has no shared stream, and receives each read as a separate call.
     const isPinned = race.request.isOperation && race.request.kind !== 'read';
     return !isPinned && race.legs.length < sameRouteLegsMax;
   }

@@ -27,19 +27,20 @@ import { emptyRevision, isOfInitialMembers, type OwnBackup, type BackupQuery } f
 type Source = { readonly bucket: Bucket; readonly sealer: Sealer };
 
 /**
- * The most log segments that a search lists in one backup chain. A chain consists of snapshots and the log segments
- * that follow them. The limit is the number of objects that S3 lists in one request. After its newest snapshot, a chain
- * may have twenty times this many segments. A search may therefore miss the newest segments, and the revision that it
- * finds is only a lower bound.
+ * The maximum number of log segments that a search lists in one backup chain. A chain consists of snapshots and the log
+ * segments that follow them. The limit equals the number of objects that S3 lists in one request. Up to twenty times as
+ * many segments may follow a chain's newest snapshot. A search may therefore miss the newest segments, so it finds only
+ * a lower bound for the chain's latest revision.
  */
 const segmentsMax = 1_000;
 /** How many clusters are examined concurrently. */
 const clustersAtOnce = 8;
 
 /**
- * Searches the bucket for a backup of the initial members' cluster, or of a cluster that was restored or recovered
- * from that cluster (FORMAT.md of the backup, "Bootstrap records"). Lists at most `segmentsMax` segments of a backup
- * chain, because listing a whole chain takes seconds. Rejects with a BucketError.
+ * Searches the bucket for a backup of the cluster that was bootstrapped with `search.initialMembers`. The search also
+ * covers clusters that were restored or recovered from that cluster. See "Bootstrap records" in
+ * packages/backup/src/format/FORMAT.md. Lists at most `segmentsMax` segments of a backup chain, because listing a whole
+ * chain takes seconds. Rejects with a BucketError.
  */
 export async function searchBucket(source: Source, search: BackupQuery): Promise<OwnBackup | null> {
   const scan = new BucketScan(source, search);
@@ -139,8 +140,9 @@ class BucketScan {
   }
 
   /**
-   * The backup chains of `clusterId`, newest first. If this member's cluster is already running, the chains that it may
-   * have written are left out: those that began after its bootstrap, and those recorded with its history id.
+   * The backup chains of `clusterId`, newest first. If this member's cluster is already running, the result omits the
+   * chains that the running cluster may have written. A chain is omitted if it began after that cluster's bootstrap, or
+   * if a timeline record ties the chain to that cluster's history id.
    */
   async #chainsOf(clusterId: bigint): Promise<readonly ChainId[]> {
     const prefix = clusterPrefix(clusterId);
