@@ -6,8 +6,8 @@ import { describeType, QuorateError } from './quorate-error.ts';
 export type Bytes = string | Uint8Array;
 
 /**
- * Strings up to this length are encoded by a loop. V8 allocates such a short Uint8Array on its heap, and filling it in
- * a loop is ten times faster than calling a TextEncoder.
+ * ASCII strings up to this length are encoded by a loop instead of a TextEncoder. V8 allocates a Uint8Array of up to
+ * this size on its own heap. Filling such an array in a loop is ten times faster than calling a TextEncoder.
  */
 const shortMaxBytes = 64;
 

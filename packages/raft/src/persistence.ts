@@ -7,8 +7,9 @@ import type { State } from './state.ts';
 import { finishOutput, type Step } from './step.ts';
 
 /**
- * Ends a step, and builds its output, with at most one write for everything that must survive a crash. Term, vote and
- * entries must be on disk before the member answers (Raft, figure 2: "updated on stable storage before responding").
+ * Ends a step and builds its output. The output contains at most one disk write, which covers everything that must
+ * survive a crash. Term, vote and entries must be on disk before the member answers (Raft, figure 2: "updated on stable
+ * storage before responding").
  *
  * The commit index need not survive a crash: storing it only shortens recovery. So a new commit index is normally
  * stored only when term, vote or entries are written anyway. If `withCommitHint` is true and there is no such write,
