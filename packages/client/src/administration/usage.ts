@@ -6,8 +6,8 @@ import { OptionNames } from '../options/option-names.ts';
 import { describeArgument, QuorateError } from '../quorate-error.ts';
 
 /**
- * The options of `usage`. The member scans every stored version, which takes seconds per million, so `timeoutMs` defaults
- * to five minutes.
+ * The options of `usage`. `timeoutMs` defaults to five minutes, because the member scans every stored version of the
+ * keys. Scanning a million versions takes seconds.
  */
 export type UsageOptions = CallOptions & {
   /** The separator that divides a key into levels, like the directories of a path. Default: `/`. */
@@ -49,8 +49,8 @@ export type Usage = {
   readonly rest: UsageSum & { readonly rows: number };
   readonly total: UsageSum;
   /**
-   * The space that counts toward the quota besides keys and values. Present only if the whole store was measured, and
-   * the member runs release 0.3.0 or later.
+   * The space that is not used by keys and values, but also counts toward the quota. Present only if the whole store
+   * was measured and the member runs release 0.3.0 or later.
    */
   readonly store?: {
     readonly leases: number;
@@ -59,7 +59,7 @@ export type Usage = {
     readonly clientSessions: number;
     /** The estimated size of the client sessions, including the answers that they keep for retried writes. */
     readonly clientSessionBytes: number;
-    /** The rest of the size in use, such as the headers of versions and the engine's pages. */
+    /** All other space in use, such as the header of each stored version and the storage engine's page overhead. */
     readonly overheadBytes: number;
   };
   /** The window over which writes were counted: the last minute, or less after a restart or a compaction. */

@@ -14,9 +14,10 @@ export type FalseStartFacts = Pick<StartSettings, 'state' | 'peerUrl'> & {
 /**
  * Whether the data directory is left over from a false start, and may be deleted. A false start goes like this:
  *
- * 1. A wiped initial member with the state `new` creates a directory under its old id.
+ * 1. An initial member is wiped, and restarts with `initial-cluster-state` set to `new`. It creates a data directory
+ *    with its old member id.
  * 2. The member stops, because a peer reports that this id has run before.
- * 3. The operator removes the member, adds it again, and starts it with the state `existing`.
+ * 3. The operator removes the member, adds it again, and starts it with `initial-cluster-state` set to `existing`.
  *
  * The directory from step 1 would now keep the member from joining under its new id. Deleting any other directory
  * could lose data, so the answer is false in every doubtful case, as when no peer answers.
@@ -36,8 +37,10 @@ export function isFalseStart(facts: FalseStartFacts): boolean {
  * start may have acknowledged writes before it crashed. Those writes are safe only if the peer belongs to the cluster
  * that committed them. So both of these must hold:
  *
- * - If the directory may hold data (a used log, or a restored state), the peer has the same cluster id.
- * - If the directory has a history id, which identifies one bootstrap, restore or recovery, the peer has the same.
+ * - If the directory may hold data, the peer must have the directory's cluster id. The directory may hold data if its
+ *   log may have been used, or if its cluster was restored or recovered.
+ * - If the directory has a history id, the peer must have the same history id. A history id identifies one bootstrap,
+ *   restore or recovery.
  */
 function losesNoData({ identity, isLogUnused }: FalseStartFacts, peer: Description): boolean {
   const mayHoldData = !isLogUnused || sourcesOf(identity) !== null;

@@ -10,8 +10,9 @@ export type BootstrapIds = {
 export type BackupQuery = {
   readonly initialMembers: BootstrapIds;
   /**
-   * Set if the cluster is already running. The search then ignores the cluster's own backups: those that began after
-   * `bootstrappedMs`, and those that carry `historyId`, the random id that the cluster got at its bootstrap.
+   * Present if the cluster is already running. The search then ignores the backups that the running cluster may have
+   * written. A backup is ignored if it began after `bootstrappedMs`, or if it carries `historyId`. The history id is a
+   * random id that the cluster got at its bootstrap.
    */
   readonly running?: { readonly bootstrappedMs: number; readonly historyId: bigint | undefined };
   /** The search considers only backup objects that were written before this wall-clock time. Default: `Infinity`. */
@@ -22,8 +23,8 @@ export type BackupQuery = {
 };
 
 /**
- * A backup of the initial members' cluster. The backup contains writes, so bootstrapping that cluster again with an
- * empty store would lose data.
+ * A backup of the cluster that the initial members form. At least one key was written before the backup was taken, so
+ * bootstrapping that cluster again with an empty store would lose data.
  */
 export type OwnBackup = {
   readonly kind: 'url' | 'file';

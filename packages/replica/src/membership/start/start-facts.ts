@@ -53,11 +53,15 @@ export type StartLimits = {
    */
   readonly listenMs: number;
   /**
-   * With the state `new`, how long the member waits for unreachable initial members before it bootstraps without them.
-   * One of them may have been restored from a backup, in which case this member must join it instead.
+   * How long the member waits for unreachable initial members before it bootstraps without them. Applies if the
+   * effective `initial-cluster-state` is `new` (see `effectiveState`). An unreachable member may have been restored
+   * from a backup. This member must then join the restored cluster instead of bootstrapping.
    */
   readonly gatherMs: number;
-  /** With the state `existing`, the number of rounds after which the start times out. */
+  /**
+   * The number of rounds after which the start times out. Applies if the effective `initial-cluster-state` is
+   * `existing` (see `effectiveState`).
+   */
   readonly roundsMax: number;
   /** How long a bucket or a folder may fail or not respond before the backup search times out. */
   readonly backupTimeoutMs: number;
@@ -68,13 +72,13 @@ export type StartMemory = {
   /** The member id that this process's latest admission request has returned. */
   readonly admittedAs: MemberId | null;
   /**
-   * Whether the process has the state `new`, but has found a running cluster that it must join instead of
-   * bootstrapping.
+   * Whether the process has found a running cluster although `initial-cluster-state` is `new`. The process must then
+   * join that cluster instead of bootstrapping.
    */
   readonly isAdded: boolean;
   /**
-   * The first round in which all initial members were found empty although their cluster has a backup, or null. A few
-   * rounds later, the process refuses to start with `backup-exists` (see `waitToBootstrap`).
+   * The first round in which a backup of the cluster was known to exist and no initial member had data, or null. A few
+   * rounds later, the start fails with the code `backup-exists` (see `waitToBootstrap`).
    */
   readonly refusedInRound: number | null;
 };
@@ -100,13 +104,13 @@ export type StartFacts = StartSettings &
     /** The peer URLs of the other listed members, and of running members that have connected to this process. */
     readonly others: readonly string[];
     /**
-     * The answers from `others`, and from any further members in the latest configuration that `others` have
-     * reported.
+     * The answers of the peers. The process first asks `others`, which report their configurations. It then asks any
+     * further members that the latest of those configurations lists.
      */
     readonly asked: readonly Asked[];
     /**
-     * The answer that came from this member's own peer URL, if it did not come from this very process. Null if this
-     * process was the one that answered, or if the URL was not asked.
+     * The result of asking this member's own peer URL, where another process may be listening. Null if this process
+     * answered the request itself, or if no request was sent.
      */
     readonly atOwnUrl: Asked | null;
     /**
@@ -128,9 +132,9 @@ export type StartFacts = StartSettings &
 export type LateFacts = {
   readonly note: BootstrapNote;
   /**
-   * Whether the running cluster can recognize its own backups. True if every write that the cluster has backed up was
-   * stored with its history id, the random id that it got at its bootstrap. In that case, a backup that has writes but
-   * lacks this id is certainly not of the running cluster's data.
+   * Whether the running cluster can recognize its own backups by their history id. The history id is a random id that
+   * the cluster got at its bootstrap. True if the cluster has stored this id with every write that it has backed up. A
+   * backup that contains writes but lacks the id then cannot come from the running cluster.
    */
   readonly marksOwnBackups: boolean;
   readonly backup: OwnBackup;
@@ -160,7 +164,7 @@ export type RefusalCode =
 /** A decision that ends the rounds of `runStart`. */
 export type StartOutcome =
   | { readonly kind: 'open' }
-  /** `passed` has the backup searches that found nothing or timed out. */
+  /** `passed` lists the backup searches that found nothing or timed out. It is empty if any search is still pending. */
   | { readonly kind: 'bootstrap'; readonly passed: readonly SearchFacts[] }
   | { readonly kind: 'join'; readonly joined: Joined }
   | { readonly kind: 'refuse'; readonly code: RefusalCode; readonly reason: Wording };
