@@ -46,7 +46,7 @@ export function unsent({ reason, code }: ConnectionProblem): TransportFailure {
   return { ...failure, neverSent: true, connectionCode: code };
 }
 
-/** Converts the failure that a member has reported for one request on the shared `OperationStream`. */
+/** Builds a `TransportFailure` from a member's error response to one request on the shared `OperationStream`. */
 export function refusalOf({
   code: grpcCode,
   message: details,
@@ -89,7 +89,7 @@ export const loginWanted: readonly string[] = [
   'quorate: the login with which the stream was opened has ended',
 ];
 
-/** Whether a member refused something only because of the token. */
+/** Whether a member's error message tells the client to log in, because the auth token is missing or not valid. */
 export function wantsLogin(message: string): boolean {
   return loginWanted.includes(message.replace(/^etcdserver: /, ''));
 }

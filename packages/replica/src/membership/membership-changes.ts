@@ -91,8 +91,8 @@ type Running = {
 };
 
 /**
- * Makes the membership changes of a leader: runs one requested change at a time, and promotes learners that have
- * caught up. The Raft core may refuse to propose a change or a promotion (Raft, section 6).
+ * Changes the cluster's membership while this member is the leader. Runs one requested change at a time, and promotes
+ * learners that have caught up. The Raft core may refuse to propose a change or a promotion (Raft, section 6).
  */
 export class MembershipChanges {
   readonly #proposalId: number;
@@ -131,7 +131,7 @@ export class MembershipChanges {
     return promise;
   }
 
-  /** Whether `turn` has work. */
+  /** Whether `turn()` should be called: a requested change is in progress, or a learner may be due for promotion. */
   get hasWork(): boolean {
     return this.#running !== null || this.#promotionDue;
   }
@@ -203,12 +203,13 @@ export class MembershipChanges {
   }
 
   /**
-   * Checks which voters are alive before `plan` is proposed. `recent` is the view in which a member counts as active
-   * if it has sent a message within an election timeout. Returns:
+   * Pings the voters before `plan` is proposed, to find out which of them are alive right now. The view `recent` is not
+   * enough for that: it counts a member as active if the member has sent a message within an election timeout. Returns:
    *
    * - `recent` itself, without any ping, if the plan does not change the voters. Such a plan cannot lose the quorum.
    * - Null while the pings (`RollCall`) are still running.
-   * - Otherwise a view in which another voter counts as active only if it has just answered its ping.
+   * - Otherwise a copy of `recent` in which the only active members are this leader and the voters that have just
+   *   answered their pings.
    */
   #confirm(plan: ChangePlan, recent: MembershipView & ClusterView, driver: StepDriver): ClusterView | null {
     const { voters } = plan.configuration;
@@ -363,8 +364,8 @@ function firstStage(changes: readonly MembershipChange[], abandoned: Running | n
 }
 
 /**
- * Whether `member` is being replaced, which means that the plan gives one of its peer URLs to another member. A member
- * that is being replaced has no running requests, so its removal need not wait for any.
+ * Whether `member` is being replaced, which means that the plan gives one of the member's peer URLs to another member.
+ * A member that is being replaced has no requests in flight, so the leader can remove it without the stage `draining`.
  */
 function isSucceeded(member: MemberId, before: ClusterView, { configuration }: ChangePlan): boolean {
   const urls = before.configuration.addresses.find(({ id }) => id === member)?.peerUrls ?? [];
@@ -374,8 +375,9 @@ function isSucceeded(member: MemberId, before: ClusterView, { configuration }: C
 }
 
 /**
- * The error with which to reject a proposed change whose entry has been overwritten or has left the log. Null if the
- * entry is still in this member's log, or if another leader may still commit it.
+ * Checks whether the log entry of a proposed change is lost. Returns null if this member's log still has the entry, or
+ * if another leader may still commit it. Otherwise the entry has been overwritten or removed from the log, and the
+ * result is the error with which to reject the request.
  */
 function whyNotCommitted(
   { index, term }: Stage & { readonly kind: 'proposed' },
@@ -418,8 +420,8 @@ function isDrained(stage: Stage & { readonly kind: 'draining' }, view: Membershi
  * proposed yet, and `unknown-outcome` otherwise.
  */
 function lost(running: Running, code: 'timed-out' | 'stopped', message: string): ReplicaError {
-  // The stage `draining` also gets `unknown-outcome`, although the demotion is committed by then. This leader would go
-  // on to remove the demoted members, but a new leader would promote them to voters again.
+  // In the stage `draining` the demotion is committed, but the outcome of the request is still unknown. This leader
+  // would go on to remove the demoted members, but a new leader would promote them to voters again.
   return running.stage.kind === 'proposed' || running.stage.kind === 'draining'
     ? new ReplicaError('unknown-outcome', 'the change was proposed, but not seen to commit in time')
     : new ReplicaError(code, message);

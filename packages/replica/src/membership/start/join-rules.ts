@@ -5,13 +5,15 @@ import { bootstrapIndex } from './bootstrap-rules.ts';
 import { refuse, stillReading, type Wait } from './start-decisions.ts';
 import type { Ids, Joined, StartDecision, StartFacts } from './start-facts.ts';
 
-// The rules that decide whether a process without usable data may join under the id that a cluster's configuration
-// lists at the process's peer URL.
+// A process without usable data may find that a cluster's configuration already lists a member at its peer URL. These
+// rules decide whether the process may join under that member's id.
 
 /**
- * Decides to join under the id of `own`, the learner that the cluster lists at this process's URL. Decides to wait
- * until a majority of the voters confirm that they list this id at this URL. The caller must already have checked that
- * no peer has recorded a start under this id.
+ * Decides whether this process may join under the id of `own`, the learner that the cluster lists at the process's peer
+ * URL. The process joins once a majority of the voters confirm that they list this id at this URL. Until then, it
+ * waits. It is refused if `own` was added under another name.
+ *
+ * The caller must already have checked that no peer has recorded a start under this id.
  */
 export function joinIfConfirmed(
   { name, peerUrl }: StartFacts,
@@ -46,7 +48,10 @@ type RestoredIdentity = {
   readonly joined: Joined;
   /** The peer that has reported the restore. */
   readonly peer: Running;
-  /** The peers that are unreachable or still reading their data. One of them may know that the identity has been used. */
+  /**
+   * One message for each peer that is unreachable or still reading its data. Such a peer may know that a process has
+   * already run under the member id.
+   */
   readonly obstacles: readonly Wording[];
 };
 
@@ -72,17 +77,18 @@ export function findRestoredIdentity(
   // Never run under an id whose votes and entries were lost. All of these must hold for every running peer:
   // - The peer has recorded no start under the id.
   // - The peer lists the id at this process's URL.
-  // - The id belongs to an initial member. That is so if the id is derived from `initial-cluster`, or if the peer's
-  //   configuration is still at `bootstrapIndex`. The test of the index alone would miss some initial members: a
-  //   configuration that was loaded from a snapshot has the snapshot's index, even if the members never changed.
+  // - The id belongs to an initial member: either the id is derived from `initial-cluster`, or the log index of the
+  //   peer's configuration is still `bootstrapIndex`. Checking only the index would miss some initial members. A
+  //   configuration that was loaded from a snapshot has the snapshot's index, even if the membership never changed.
   const { id } = own.address;
   const isUnusedInitialMemberFor = (each: Running): boolean =>
     !each.started.includes(id) &&
     findOwn(each, peerUrl)?.address.id === id &&
     (id === initialIds?.memberId || each.committed.index === bootstrapIndex);
   if (!running.every(isUnusedInitialMemberFor)) return null;
-  // Do not use the reserved id if some peer reports no `history`, which means that it runs an earlier release. If that
-  // peer became the leader, it would send this member only the log, and the restored state is not in the log.
+  // Do not use the reserved id if any peer runs an earlier release. (Such a peer's answer has no `history` field.) If
+  // that peer became the leader, it would send this member log entries but no snapshot. The restored state is not in
+  // the log, so this member would never receive it.
   if (running.some(({ history }) => history === undefined)) return null;
 
   const obstacles = asked.flatMap((each) => {

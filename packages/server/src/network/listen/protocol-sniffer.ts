@@ -29,7 +29,7 @@ export function sniffProtocol(socket: Socket, options: Sniffing<ClientProtocol>)
   sniff(socket, prefaceStart, { ...options, found: (isHttp2) => options.found(isHttp2 ? 'http2' : 'http1') });
 }
 
-/** Like `sniffProtocol`, but tells `found` whether the connection has TLS. */
+/** Like `sniffProtocol`, but detects TLS. Calls `options.found` with true if the connection uses TLS, else false. */
 export function sniffTls(socket: Socket, options: Sniffing<boolean>): void {
   sniff(socket, tlsStart, options);
 }
