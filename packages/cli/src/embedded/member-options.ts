@@ -13,27 +13,30 @@ export type OpenMemberOptions = {
   /** The directory for all of the member's data. Created if it does not exist. */
   readonly dataDir: string;
   /**
-   * Lets all processes of this machine open the same `dataDir`. One process, the host, runs the member, and the other
-   * processes reach it through a socket in that directory. When the host exits, another process takes over, and calls
-   * wait for the takeover. The host's options apply, but `name` and `members` must be the same in all processes. Default
-   * false: a second process is refused.
+   * Lets all processes of this machine open the same `dataDir`. One process, the host, runs the member. The other
+   * processes reach the member through a socket in that directory. When the host exits, another process becomes the
+   * host. Any call made in the meantime waits for the new host.
+   *
+   * The member uses the host's options, but `name` and `members` must be the same in all processes. Default false: a
+   * second process is refused.
    */
   readonly shared?: boolean;
   /** The member's name, which cannot change later. Default: the only name in `members`, else `default`. */
   readonly name?: string;
   /**
-   * The peer address (`host:port`) of every member of the cluster, by name. It includes this member, which listens at its
-   * own address. Without this option, the member runs alone and does not listen for peers: a durable store for this
-   * process, which can later grow into a cluster.
+   * The peer address (`host:port`) of every member of the cluster, by name. Include this member, which listens at its
+   * own address. Without this option, the member runs alone and does not listen for peers. It is then a durable store
+   * for this process. You can grow it into a cluster later.
    *
    * The members use TLS if `clusterSecret` is given, or if `settings` has `peer-cert-file` or `peer-auto-tls`. Without
-   * TLS, an address that other hosts can reach causes a process warning, unless `settings` has `allow-plaintext`.
+   * TLS, `openMember` emits a process warning if other hosts can reach this member's address. To turn that warning off,
+   * set `allow-plaintext` in `settings`.
    */
   readonly members?: Readonly<Record<string, string>>;
   /**
-   * The path or the content of the file from `quorate secret create`. With a secret, the members use mutual TLS, and
-   * join and rejoin the cluster automatically. The option `name` then defaults to this host's entry in `members`. If
-   * you give a path, rotating the secret needs no restart.
+   * The path or the content of the file from `quorate secret create`. With a secret, the members use mutual TLS. They
+   * also join and rejoin the cluster automatically. The option `name` then defaults to the name in `members` whose
+   * address refers to this machine. If you give a path, rotating the secret needs no restart.
    */
   readonly clusterSecret?: string | Uint8Array;
   /**
@@ -55,9 +58,9 @@ export type OpenMemberOptions = {
   /** How long members wait for a heartbeat before they start an election, in milliseconds. Default 1,000. */
   readonly electionTimeoutMs?: number;
   /**
-   * Lets members replace a silent leader after as little as this many milliseconds, if its heartbeats have been steady.
-   * Set it, to 400 for example, only if your program never blocks its event loop for that long. Without this option,
-   * members wait the full `electionTimeoutMs`.
+   * The minimum election timeout, in milliseconds. If the leader's heartbeats have been steady, members may start an
+   * election after only this much silence. Set this option only if your program never blocks its event loop for that
+   * long. An example value is 400. Without this option, members wait the full `electionTimeoutMs`.
    */
   readonly electionTimeoutMinMs?: number;
   /**
@@ -66,8 +69,9 @@ export type OpenMemberOptions = {
    */
   readonly leaderPriority?: number;
   /**
-   * The memory for requests, answers, queues and caches, in bytes; at least 64 MiB. The keys need additional memory.
-   * Default: (the container's or machine's memory - 320 MiB) / 4, and at most 1 GiB.
+   * The memory limit for requests, responses, queues and caches, in bytes. It must be at least 64 MiB. It does not
+   * cover the stored keys and their history. Default: (the container's or machine's memory - 320 MiB) / 4, but at most
+   * 1 GiB.
    */
   readonly memoryBudgetBytes?: number;
   /**
@@ -114,8 +118,9 @@ export type OpenMemberOptions = {
 /** The backup that `restoreMember` restores. */
 export type RestoreOptions = {
   /**
-   * A file from `member.saveBackup`, `settings['backup-dir']` or `quorate snapshot save`, or a snapshot of etcd 3.4 to
-   * 3.7. For a folder, its newest `*.snapshot` is used. Warnings about an etcd snapshot go to `process.emitWarning`.
+   * The path of the snapshot to restore. The snapshot can come from `member.saveBackup`, `settings['backup-dir']`,
+   * `quorate snapshot save`, or etcd 3.4 to 3.7. If the path is a folder, the newest `*.snapshot` file in that folder
+   * is used. Warnings about an etcd snapshot go to `process.emitWarning`.
    */
   readonly file: string;
   /**
@@ -126,9 +131,9 @@ export type RestoreOptions = {
 };
 
 /**
- * The point in time that `restoreMemberAt` restores from a continuous backup. Without `at`, `revision` or `index`, it is
- * the latest point. The encryption key and the S3 credentials come from the member's `settings`, such as
- * `backup-key-file`.
+ * The point in time that `restoreMemberAt` restores from a continuous backup. If none of `at`, `revision` and `index`
+ * is given, the latest state is restored. The encryption key and the S3 credentials come from the member's `settings`,
+ * such as `backup-key-file`.
  */
 export type BackupMoment = {
   /** The `backupUrl` of the old cluster. */

@@ -16,7 +16,10 @@ import type { WatchSource } from './watch-pool.ts';
 import type { Watcher } from './watcher.ts';
 
 export type WatchOptions = {
-  /** The first revision to watch, in the past or in the future. Default: the next one after the watch is opened. */
+  /**
+   * The first revision to watch. It may be in the past or in the future. Default: the revision that follows the store's
+   * current revision when the watch is opened.
+   */
   readonly startRevision?: number;
   /** Include the state before each change. Default false. */
   readonly previous?: boolean;
@@ -36,13 +39,15 @@ export type WatchOptions = {
  * Delivers every change in a range of keys exactly once, in revision order.
  *
  * Iterate either over the watch, for single events, or over `batches()`, for all events of a revision together. The
- * watch starts when it is opened, and buffers events until the iteration begins. It sees every later write of its own
- * client, and after `ready` every later write of any client. It ends when you leave the loop, call `close`, or close
- * the client.
+ * watch ends when you leave the loop, call `close`, or close the client.
  *
- * If the connection breaks, or the member fails or loses its leader, the watch resumes at another endpoint after the
- * last event. The watches of a client share a few streams. Backpressure is per watch: a watch pauses while 4 MiB of its
- * events are unread, so a slow consumer does not delay other watches.
+ * Without `startRevision`, the watch starts when it is opened, and buffers events until the iteration begins. It sees
+ * every write that its own client makes from then on. Once `ready` has resolved, the watch also sees every later write
+ * of any other client. With `startRevision`, the watch starts only when the iteration begins or you access `ready`.
+ *
+ * If the connection breaks, or the member fails or loses its leader, the watch moves to another endpoint. There it
+ * resumes after the last event. The watches of a client share a few streams. Backpressure is per watch: a watch pauses
+ * while 4 MiB of its events are unread, so a slow consumer does not delay other watches.
  *
  * If the client's TLS settings work with none of the members, the watch fails instead of retrying. This applies only
  * until a member has served the watch for the first time.
@@ -67,8 +72,8 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   readonly #target: Bytes | KeyRange;
   readonly #pool: WatchSource;
   /**
-   * A signal of this watch alone, which is aborted when `#signal` is. The watch listens here and not on `#signal`,
-   * because many watches may share `#signal`. Many listeners on one signal are slow and trigger a leak warning.
+   * This watch's own signal, which is aborted when `#signal` is aborted. The watch adds its listener to this signal
+   * because many watches may share `#signal`. Adding many listeners to one signal is slow and triggers a leak warning.
    */
   #link: LinkedSignal | null = null;
   #ready: Promise<void> | null = null;
@@ -127,8 +132,9 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   }
 
   /**
-   * All changes up to this revision have been delivered, or are in the current batch. Initially it is `startRevision -
-   * 1`. Without `startRevision`, it is 0 until the client knows at which revision the watch starts.
+   * The revision that the watch has reached. All changes up to this revision have been delivered, or are in the current
+   * batch. The initial value is `startRevision - 1`. Without `startRevision`, the value is 0 until the client knows at
+   * which revision the watch starts.
    */
   get revision(): number {
     return Math.max(this.#revision, this.#watcher.firstRevision - 1);

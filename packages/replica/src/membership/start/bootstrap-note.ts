@@ -1,22 +1,26 @@
 import type { FileSystem } from '@quorate/storage';
 
 /**
- * What an initial member stores about its bootstrap, so that it can later recognize a backup of an earlier timeline.
- * Such a backup holds data that the same cluster had before it was bootstrapped again with an empty store.
+ * The facts that an initial member stores about the bootstrap of its cluster. The member uses them later to recognize a
+ * backup of an earlier timeline. A cluster starts a new timeline when it is bootstrapped again with an empty store. A
+ * backup of an earlier timeline holds the data from before that bootstrap.
  */
 export type BootstrapNote = {
   readonly bootstrappedMs: number;
-  /** Whether the member keeps searching the bucket, in addition to its `backup-dir`. */
+  /**
+   * Whether the member keeps searching the bucket (`backup-url`) after the bootstrap. If the member has a
+   * `backup-dir`, it keeps searching that folder in either case.
+   */
   readonly watchesBucket: boolean;
   /**
-   * Whether finding a backup of an earlier timeline may raise the alarm that stops the cluster. A note that was written
-   * by release 0.4.0 reads as false, so that upgrading from that release cannot stop a cluster.
+   * Whether the member may raise an alarm when it finds a backup of an earlier timeline. The alarm stops the cluster.
+   * This field is false in a note written by release 0.4.0, so that upgrading from that release cannot stop a cluster.
    */
   readonly raisesAlarm: boolean;
   /**
-   * Whether it is still unknown if the bucket held a backup at the time of the bootstrap. Starts as true if the search
-   * of the bucket timed out before the bootstrap. Becomes false once a later search shows that the bucket has no backup
-   * from before the bootstrap. A note that was written by release 0.5.0 reads as false.
+   * True while the member does not know whether the bucket held a backup at the time of the bootstrap. The field starts
+   * as true if the search of the bucket timed out before the bootstrap. It becomes false once a later search shows that
+   * the bucket has no backup from before the bootstrap. The field is false in a note written by release 0.5.0.
    */
   readonly awaitsBucket: boolean;
 };
