@@ -24,7 +24,10 @@ export class Authentication {
     await this.#caller.write(methods.authDisable, {}, options);
   }
 
-  /** Whether authentication is on, and the auth revision, which counts the changes to users, roles and permissions. */
+  /**
+   * Reports whether authentication is on. The result's `revision` is the auth revision, which counts the changes to
+   * users, roles and permissions.
+   */
   async status(
     options: CallOptions = {},
   ): Promise<{ readonly isEnabled: boolean; readonly revision: number }> {

@@ -36,13 +36,14 @@ export type MemberStatus = {
   readonly endpoint: string;
   readonly clusterId: bigint;
   /**
-   * A random id that the cluster gets when it is first started, and anew with each restore or forced recovery. Members
-   * with the same cluster id but different history ids have different data. Absent for etcd, below cluster version 5,
-   * and until the member has learned the id.
+   * A random id that the cluster gets when it is first started. Each restore or forced recovery creates a new id.
+   * Members with the same cluster id but different history ids have different data.
+   *
+   * Absent if the server is etcd, if the cluster version is below 5, or if the member has not yet learned the id.
    */
   readonly historyId?: bigint;
   readonly memberId: bigint;
-  /** The etcd version whose API the member serves. `QuorateClient.release` returns the release of Quorate. */
+  /** The version of the etcd API that the member serves. For Quorate's own version, call `QuorateClient.release`. */
   readonly version: string;
   /** The id of the leader, or 0n if the member knows of none. */
   readonly leader: bigint;

@@ -1,4 +1,7 @@
-/** The option `held`: a write becomes a transaction whose condition is the ownership of a lock or a leadership. */
+/**
+ * Implements the option `held`, which turns a write into a transaction. The transaction's condition is that the caller
+ * still holds a lock or is still the leader of an election.
+ */
 import { kvService, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
 import { type CallOptions, callNames } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
@@ -10,8 +13,9 @@ import type { Comparison } from './compare.ts';
 /** The option `held`, which all writes accept, including those of a `Tx`. */
 export type HeldOptions = {
   /**
-   * Makes the write conditional on still owning a lock, a leadership or a job's run. Pass the `held` property of that
-   * object. If the ownership is lost, nothing is written, and the call rejects with `not-owner`.
+   * Makes the write conditional: the caller must still own a lock, the leadership of an election, or a run of a job.
+   * Pass the `held` property of the lock, leadership or run. If the ownership is lost, nothing is written, and the call
+   * rejects with `not-owner`.
    */
   readonly held?: Comparison | undefined;
 };
@@ -57,11 +61,11 @@ export function sharedLimit(
 
 /**
  * Sends the write transaction `plain` with `held` as an extra condition. Resolves to the answer that `plain` alone
- * would have got, or rejects with `not-owner` if the condition `held` is false.
+ * would have got. Rejects with `not-owner` if the condition `held` is false.
  *
- * The check and the write are one request, and no `await` comes before `caller.write`. So the request takes its
- * position in the order of the client's writes at the moment this function is called. The client session deduplicates
- * retries of the request, as for any write.
+ * The check and the write are one request. This function calls `caller.write` before any `await`. So the client queues
+ * the request in call order with its other writes. The client session deduplicates retries of the request, as for any
+ * write.
  */
 export async function sendIfHeld(
   caller: Caller,
@@ -78,8 +82,8 @@ export async function sendIfHeld(
     failure: [],
   };
   const answer = await caller.write(kvService.methods.txn, request, options).catch((error: unknown) => {
-    // The server counts the inner transaction that wraps `plain` as operation 0. Subtract 1, so that the index refers
-    // to the operations of `plain`.
+    // When `plain` is nested, the server counts `plain` itself as operation 0, and numbers the operations inside it
+    // from 1. Subtract 1, so that the index is the same as without nesting.
     if (isNested && error instanceof QuorateError && error.operationIndex)
       Object.assign(error, { operationIndex: error.operationIndex - 1 });
     throw error;

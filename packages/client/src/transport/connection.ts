@@ -27,7 +27,10 @@ export type UnaryAttempt = {
   readonly body: Uint8Array;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
-  /** For a write, the id that identifies it within the client session, so that retries are deduplicated. Or null. */
+  /**
+   * Identifies a write within the client session, so that retries are deduplicated. Null if the request is not a write
+   * in a session.
+   */
   readonly session: SessionStamp | null;
   /**
    * The request's type on the shared stream (`OperationStream`), where one message carries many requests. Null if the
@@ -41,7 +44,7 @@ export type UnaryAttempt = {
   readonly isForAnyCluster?: boolean;
 };
 
-/** An attempt whose request can share a message with other requests. */
+/** An attempt that can use the shared stream (`OperationStream`), where one message carries many requests. */
 export type OperationAttempt = UnaryAttempt & { readonly operation: OperationMethod };
 
 /** The metadata that carries the id of a write in the client session (`quorate/v1/sessions.proto`). */
@@ -102,8 +105,8 @@ export type MemberCondition = {
   /** The name to use for the endpoint in error messages, such as `member a`. */
   readonly member: string;
   /**
-   * Why the member cannot serve, or null if no problem is known. Error messages put `cause` after the field `member`,
-   * as in "member a" + "has stopped: ...".
+   * Why the member cannot serve, or null if no problem is known. `cause` is worded to follow the member's name in an
+   * error message. For example, the cause "has stopped: ..." gives "member a has stopped: ...".
    */
   readonly trouble: {
     readonly cause: string;
@@ -127,9 +130,15 @@ export interface Connection {
    * Default false.
    */
   readonly isReplaceable?: boolean;
-  /** Whether each call and stream may reach another member, as behind an HTTP/2 proxy. Default false. */
+  /**
+   * Whether different calls and streams on this connection may reach different members, as they can through an HTTP/2
+   * proxy. Default false.
+   */
   readonly spreadsCalls?: boolean;
-  /** The member's state, without a request. Only a connection to a member in the same process implements this. */
+  /**
+   * Returns the member's state without sending a request. Only a connection to a member in the same process implements
+   * this method.
+   */
   condition?(): MemberCondition;
   /** Connects if necessary, and waits at most `timeoutMs` for the connection. */
   connect(timeoutMs: number, signal: AbortSignal | undefined): Promise<ConnectResult>;
