@@ -36,7 +36,8 @@ type Part = { readonly pem: string | Uint8Array; readonly passphrase?: string | 
  * either the text itself, or the path of a file. Files are read again for each new connection, so that renewed
  * certificates need no restart. If that read fails, the client keeps using the last valid contents.
  *
- * A client takes `TlsOptions<PemSource>`, which also allows a `Buffer` and an array.
+ * `Source` is the type of `ca`, `cert` and `key`. The client's `tls` option has the type `TlsOptions<PemSource>`, so
+ * each of the three can also be a `Buffer` or an array.
  */
 export type TlsOptions<Source extends PemSource = string> = {
   /** The CAs whose certificates are accepted. Default: those that Node.js knows. */
@@ -55,7 +56,7 @@ export class TlsConnector {
   readonly #options: TlsOptions<PemSource>;
   #context: SecureContext | null = null;
 
-  /** Throws `invalid-argument` if a certificate or a key was given that cannot be used. */
+  /** Throws `invalid-argument` if `options` has an unusable certificate or key. */
   constructor(options: TlsOptions<PemSource> = {}) {
     this.#options = options;
     const { ca, cert, key } = options;
@@ -145,8 +146,8 @@ function partsOf(option: string, source: PemSource): Part[] {
 }
 
 /**
- * If `items` is a single string, returns that string instead of the array. Not every JavaScript runtime accepts an
- * array for the TLS options `ca`, `cert` and `key`.
+ * Unwraps an array whose only element is a string, and returns any other array unchanged. Not every JavaScript runtime
+ * accepts an array for the TLS options `ca`, `cert` and `key`.
  */
 function oneOrAll<Item>(items: (string | Item)[]): string | (string | Item)[] {
   return items.length === 1 && typeof items[0] === 'string' ? items[0] : items;
@@ -210,8 +211,9 @@ function readBytes(title: string, path: string, isSecret: boolean): Uint8Array {
     return readFileSync(path);
   } catch (cause) {
     if (!existsSync(path)) {
-      // With `isSecret`, the "path" may really be a private key without its PEM header, which must not reach the logs.
-      // So leave the path out of the message in that case. Never attach `cause`, because its message has the path too.
+      // If `isSecret` is true, `path` may really be a private key that lacks its PEM header. A key must not reach the
+      // logs, so the message then omits `path`. Do not attach `cause` to this error, because `cause.message` also
+      // contains `path`.
       const file = isSecret ? 'no such file' : `no file ${path}`;
       throw new QuorateError('invalid-argument', `${title} cannot be read: there is ${file}`, {
         hint: 'Give the path of a file, or PEM text with its header.',
