@@ -78,7 +78,7 @@ export function lastTerm(log: Log): Term {
   return term;
 }
 
-/** Whether a log with this last entry is at least as up-to-date as `log` (Raft, section 5.4.1). */
+/** Whether the candidate's log is at least as up-to-date as `log` (Raft, section 5.4.1). */
 export function isUpToDate(log: Log, candidateLastTerm: Term, candidateLastIndex: LogIndex): boolean {
   const ownTerm = lastTerm(log);
   return (
@@ -87,9 +87,11 @@ export function isUpToDate(log: Log, candidateLastTerm: Term, candidateLastIndex
 }
 
 /**
- * The last index up to `index` whose entry has a term of at most `term`; 0 if there is none. A follower that rejects an
- * append uses this function to compute its hint. The leader uses it to find, from that hint, where to probe next (end
- * of section 5.3).
+ * Searches backwards from `index`, inclusive, for an entry whose term is at most `term`. Returns that entry's index, or
+ * 0 if there is none.
+ *
+ * A follower uses this function to compute the conflict hint that it sends when it rejects an append. The leader calls
+ * the function with that hint to find where to probe next (Raft, end of section 5.3).
  */
 export function lastIndexWithTermAtMost(log: Log, index: LogIndex, term: Term): LogIndex {
   const from = index < log.lastIndex ? index : log.lastIndex;
@@ -171,9 +173,10 @@ export function truncateLog(log: Log, from: LogIndex): void {
 }
 
 /**
- * If the cache is larger than `maxBytes`, evicts its oldest entries, but none after the index `through`. It tries to
- * shrink the cache to seven eighths of `maxBytes`. Eviction shifts the array of remaining entries, and this headroom
- * avoids doing that at every call.
+ * If the cache is larger than `maxBytes`, evicts its oldest entries, but none after the index `through`.
+ *
+ * Each eviction has to shift the remaining entries in the array. To avoid that cost at every call, this function leaves
+ * headroom: it tries to shrink the cache to seven eighths of `maxBytes`.
  */
 export function evictFromCache(log: Log, through: LogIndex, maxBytes: number): void {
   if (log.cacheBytes <= maxBytes) {

@@ -27,7 +27,7 @@ export function checkPutTo(map: VersionedMap, request: PutRequest): void {
   }
 }
 
-/** Executes a put that `checkPut` has passed. */
+/** Executes a put. The caller must have checked the request with `checkPut`. */
 export function executePut(map: VersionedMap, request: PutRequest, answer: CommandAnswer): PutResponse {
   map.operations.puts += 1;
   if (request.lease !== 0n) map.leases.revive(request.lease);
@@ -49,7 +49,7 @@ export function executePut(map: VersionedMap, request: PutRequest, answer: Comma
   return { header: responseHeader(map.revision), prevKv };
 }
 
-/** Executes a valid deletion. It makes no revision if there is nothing to delete. */
+/** Executes a valid deletion. If there is nothing to delete, no new revision is created. */
 export function* executeDeleteRange(
   map: VersionedMap,
   request: DeleteRangeRequest,

@@ -9,7 +9,10 @@ import {
 import type { HistoryClaim } from '../../identity/history-claim.ts';
 import type { Peer } from '../../peers/peer-transport.ts';
 
-/** What a peer reports about its cluster. A peer without data reports the `clusterId` that it would bootstrap. */
+/**
+ * What a peer reports about its cluster. If the peer has no data, `clusterId` is the id of the cluster that the peer
+ * would bootstrap.
+ */
 export type Description = {
   readonly clusterId: bigint;
   /**
@@ -22,13 +25,13 @@ export type Description = {
   /** The members that are known to have run. */
   readonly started: readonly MemberId[];
   /**
-   * Whether the peer has data that it has not read or cannot read, so that `started` may lack members. Earlier releases
-   * always report false.
+   * Whether `started` may be missing some members, because the peer has not read, or cannot read, some of its data.
+   * Earlier releases always report false.
    */
   readonly isIncomplete: boolean;
   /**
-   * The ids of the clusters from which this one was restored. New members store them, so that clients recognize the
-   * restore at every member.
+   * The ids of the clusters from which the peer's cluster was restored. New members store these ids, so that a client
+   * can detect the restore no matter which member it connects to.
    */
   readonly restoredFrom?: readonly bigint[] | undefined;
   /**
@@ -45,7 +48,7 @@ export type Description = {
    * runs an earlier release, or has no data.
    */
   readonly history?: HistoryClaim | undefined;
-  /** A hash of the token with which the cluster was bootstrapped, if this member knows it. */
+  /** A hash of the token with which the cluster was bootstrapped. Absent if the peer does not know the hash. */
   readonly tokenHash?: bigint | undefined;
 };
 
@@ -54,8 +57,8 @@ export type NoAnswer = {
   readonly url: string;
   readonly problem: Wording;
   /**
-   * Whether a member runs at the URL, but refused to answer because this process's certificate matches no member of
-   * its cluster.
+   * Whether the peer is running, but refused to answer because it rejected this process's certificate. A peer rejects a
+   * certificate that matches no member of the peer's cluster.
    */
   readonly rejectsCertificate: boolean;
 };
@@ -88,7 +91,7 @@ export function hasUrl(urls: readonly string[], url: string): boolean {
   return urls.some((each) => sameUrl(each, url));
 }
 
-/** The entry for this process's peer URL in a peer's committed configuration. */
+/** What a peer's committed configuration says about the member that has this process's peer URL. */
 export type OwnEntry = {
   readonly address: MemberAddress;
   readonly peers: readonly Peer[];

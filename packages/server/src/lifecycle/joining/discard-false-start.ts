@@ -15,15 +15,17 @@ export type FalseStartOptions = Pick<AskOptions, 'links' | 'clock' | 'logger' | 
 const answerTimeoutMs = 2_000;
 
 /**
- * Deletes the data directory if it is left over from a false start: a wiped member created it under its old id, was
- * stopped by its peers, and has since been added again under a new id (see `isFalseStart`). Rejects with a
- * StorageError.
+ * Deletes the data directory if it is left over from a false start (see `isFalseStart`). In a false start, a wiped
+ * member creates the directory under its old member id. The member then stops, because a peer reports that this id has
+ * run before. Later the member is added again under a new id.
+ *
+ * Rejects with a StorageError if a storage operation fails.
  */
 export async function discardFalseStart(options: FalseStartOptions): Promise<void> {
   const { configuration, fileSystem, logger } = options;
   const { dataDir, initialCluster, initialClusterState: state, initialAdvertisePeerUrls } = configuration;
-  // `isFalseStart` checks the state and `unpublished` too. Checking them early spares a normal start from asking the
-  // peers and reading the log.
+  // `isFalseStart` also checks the option `initial-cluster-state` and the flag `unpublished`. Check both early, so that
+  // a normal start does not have to ask the peers or read the log.
   if (state !== 'existing') return;
   const identity = await DataDirectory.identityOf(fileSystem, dataDir);
   if (identity?.unpublished !== true) return;
