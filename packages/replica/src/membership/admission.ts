@@ -2,14 +2,15 @@ import type { MemberId } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { MembershipChange, MembershipOutcome } from '../peers/membership-change.ts';
 
-/** The request of a process without usable data to become a new member. */
+/** A request to join the cluster as a new member. It comes from a process that has no usable data. */
 export type Admission = {
   readonly name: string;
   readonly peerUrl: string;
   /**
-   * The id of the member that the new member replaces, because that member has lost its data. Null if no member is
-   * replaced. The request names the old member by id, and not only by `peerUrl`, because the new member takes over that
-   * URL. With the URL alone, a delayed duplicate of the request would remove the new member.
+   * The id of an old member that has lost its data and is to be replaced. Null if no member is replaced.
+   *
+   * `peerUrl` is not enough to identify the old member, because the new member takes over that URL. With the URL alone,
+   * a delayed duplicate of the request would remove the new member.
    */
   readonly replaces: MemberId | null;
   /**
@@ -24,8 +25,8 @@ type Admitting = {
 };
 
 /**
- * Adds the new member, and in the same change removes the member `replaces`, if there is one. Resolves with the new
- * member's id once the change is committed.
+ * Adds the new member. If `admission.replaces` is not null, the same membership change removes the member with that id.
+ * Resolves with the new member's id once the change is committed.
  */
 export async function admit(member: Admitting, admission: Admission, call: Call): Promise<MemberId | null> {
   const { name, peerUrl, replaces: id, becomesVoter } = admission;

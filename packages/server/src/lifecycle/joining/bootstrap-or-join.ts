@@ -25,10 +25,12 @@ import { type SecretUse, showsSecret } from './shows-secret.ts';
 /** Hooks for a program whose member joins a cluster automatically. */
 export type JoiningHooks = {
   /**
-   * Adds this member to the cluster, for a member that cannot request that itself because it has no cluster secret. The
-   * hook must add a member at `peerUrl`. If `replaces` is not null, it must also remove the member with that id. The
-   * hook is called repeatedly until the member can join. A member that needs to be added, and has neither this hook nor
-   * a secret, fails to start.
+   * Adds this member to the cluster. The hook is meant for a member without the cluster secret, because such a member
+   * cannot ask its peers to add it.
+   *
+   * The hook must add a member at `peerUrl`. If `replaces` is not null, the hook must also remove the member with that
+   * id. The hook is called repeatedly until this member can join. If this member needs to be added but has neither the
+   * hook nor the secret, it fails to start.
    */
   readonly admit?: ((peerUrl: string, replaces: bigint | null) => Promise<void>) | undefined;
   /** Called with the reason whenever a member without usable data has to wait for its peers. */

@@ -4,8 +4,8 @@ import { admit } from '@quorate/replica/internal';
 import { type Application, inquire, type Verdict } from '../../network/peer/inquiry.ts';
 import { ask, type AskOptions } from './ask-member.ts';
 
-// The client and server sides of an admission request, with which a process asks at a member's peer port to be added
-// to the cluster. Only a process that has the cluster secret can make such a request.
+// The client and server sides of an admission request. A process that wants to join the cluster sends this request to
+// a member's peer port. Only a process that has the cluster secret can make such a request.
 
 type Host = Pick<AskOptions, 'links' | 'clock' | 'logger' | 'signal'>;
 
@@ -25,9 +25,11 @@ export async function requestAdmissionFromPeer(
 }
 
 /**
- * Adds a caller that has the cluster secret to the cluster. First connects to the peer URL that the caller claims,
- * and checks that the caller's own process answers there. Without this check, a copied configuration or a wrong
- * address could get a healthy member replaced. `replica` is null while this member is still starting.
+ * Adds the sender of an admission request to the cluster. The sender must have the cluster secret. `replica` is null
+ * while this member is still starting.
+ *
+ * This function first connects to the peer URL in the request, and checks that the sender's own process answers there.
+ * Without this check, a copied configuration or a wrong address could cause a healthy member to be replaced.
  */
 export async function admitCaller(
   replica: Replica | null,
