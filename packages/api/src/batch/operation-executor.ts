@@ -30,7 +30,10 @@ const noRoomForRead = (): ApiError => replicaFailure('overloaded');
 const getsRpc = { path: range.rpc.path, request: GetManyRequest };
 const putsRpc = { path: put.rpc.path, request: PutManyRequest };
 
-/** Unpacks one message of operations, and runs each operation through the pipeline like a call of etcd's KV service. */
+/**
+ * Executes the operations in one `OperationBatch` message. Each operation is decoded, and then runs through the
+ * pipeline as if it were a call to etcd's KV service.
+ */
 export class OperationExecutor {
   readonly #parts: BatchParts;
   readonly #stream: StreamContext;

@@ -10,9 +10,8 @@ export function leaderFailure(error: PeerCallError): ReplicaError {
     case 'refused': {
       const { code, message } = error.refusal ?? { code: '', message: error.message };
       const known = replicaErrorCodes.find((candidate): candidate is ReplicaErrorCode => candidate === code);
-      // Report `not-leader`, which lets the caller retry, in two cases. A leader that refuses with `stopped` has not
-      // begun the operation. A leader that refuses with a code that is no ReplicaError code is assumed not to have
-      // begun it either.
+      // The code `stopped` means that the leader has not begun the operation. Assume the same for an unknown code (one
+      // that is not in `replicaErrorCodes`). In both cases, report `not-leader` so that the caller can retry.
       if (known === 'stopped' || known === undefined) {
         return new ReplicaError('not-leader', message);
       }

@@ -31,18 +31,19 @@ type LoneStartOptions = Pick<
 };
 
 /**
- * How long a member that has run alone answers inquiries before it refuses to start. New members that are started at
- * the same time send their inquiries within this period, and so learn that this member has data.
+ * How long `warnOthers` delays the refusal to start. During the delay, peers can ask this member whether it has
+ * data. The delay is long enough for new members to ask, if they are started at the same time as this member.
  */
 const warningMs = 2_000;
 
 /**
  * Prevents split brain when a member has run as a cluster of one, and `initial-cluster` now lists other members. Those
  * members could bootstrap a second cluster, and clients would mistake the two clusters for one. So this function
- * rejects with `runs-alone`, unless the listed members will join this member's cluster (`willJoin`).
+ * rejects with `runs-alone`, unless the listed members will join this member's cluster (`willJoin`). This function
+ * writes nothing to the disk.
  *
- * A member that is alone because its cluster has shrunk is exempt, unless it is embedded and has no cluster secret. This
- * function writes nothing to the disk.
+ * The last remaining member of a larger cluster is exempt from the check. The exemption does not apply to an embedded
+ * member without a cluster secret.
  */
 export async function refuseLoneStart(identity: Identity, options: LoneStartOptions): Promise<void> {
   const { name, dataDir, initialCluster, discovery } = options.configuration;
@@ -70,8 +71,8 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
 }
 
 /**
- * Answers inquiries for `warningMs`, and reports that this member has data. Listed peers that ask in that time then
- * do not bootstrap an empty cluster.
+ * Listens for peers during `warningMs`, and answers each inquiry by reporting that this member has data. A peer in
+ * `initial-cluster` that gets this answer does not bootstrap an empty cluster.
  */
 async function warnOthers({ clusterId }: Identity, options: LoneStartOptions): Promise<void> {
   using answers = new NewMemberAnswers({ ...options, clusterId, hasData: true });
@@ -80,15 +81,15 @@ async function warnOthers({ clusterId }: Identity, options: LoneStartOptions): P
 }
 
 /**
- * Returns the member's address from its log if the member has run alone, and otherwise null. A member has run alone if
- * all of these hold:
+ * If the member has run alone, returns its address as recorded in its log. Otherwise returns null. A member has run
+ * alone if all of these hold:
  *
  * - The latest configuration in its log has no other members.
- * - `initial-cluster` listed no other members at its previous start.
- * - It has neither joined a cluster nor been recovered with `force-new-cluster`.
+ * - At the member's previous start, `initial-cluster` listed no other members.
+ * - The member has neither joined a cluster nor been recovered with `force-new-cluster`.
  *
  * For an embedded member without a cluster secret (see `isEmbedded`), the first condition is enough. Such a member also
- * counts as alone if this start is about to carry out `force-new-cluster`.
+ * counts as alone if `force-new-cluster` is about to remove the other members during this start.
  */
 async function loneAddress(
   identity: Identity,
@@ -110,9 +111,9 @@ async function loneAddress(
   const isForced = isStrict && configuration.forceNewCluster && !isForceSpent(identity);
   if (own === undefined || (members.length > 1 && !isForced)) return null;
   if (isStrict || lastStart !== undefined) return own;
-  // Earlier releases did not record whether `initial-cluster` listed other members, so infer that from the cluster id,
-  // which is derived from the `initial-cluster` of the first start. Compute the id that a list with only this member
-  // gives. If it equals the directory's cluster id, the member was bootstrapped alone.
+  // Earlier releases did not record whether `initial-cluster` listed other members, so infer that from the cluster id.
+  // The id is derived from the value of `initial-cluster` at the first start. Compute an id as if that option had
+  // listed only this member. If the result equals the directory's cluster id, the member was bootstrapped alone.
   const initialMembers = [{ name, peerUrl: lists[0]?.[0]?.peerUrls[0] ?? '' }];
   const wasBootstrappedAlone =
     clusterIdentity(configuration.initialClusterToken, initialMembers).clusterId === clusterId;
