@@ -6,13 +6,13 @@ import { Wakeup } from '../calls/wakeup.ts';
 /** The most bytes of responses in one message to the client. A response that exceeds this limit is sent alone. */
 const messageMaxBytes = 1024 * 1024;
 /**
- * The limit for backpressure. While at least this many bytes of results wait to be sent, the stream executes no further
- * reads, and no further messages of operations from the client.
+ * The threshold for backpressure. While the queued results total at least this many bytes, the stream starts no further
+ * reads. The stream also stops taking request messages from the client.
  */
 const waitingMaxBytes = 4 * 1024 * 1024;
 /**
- * The queue's size is rounded down to a multiple of this number before memory is reserved for it. So a few small
- * results need no reservation.
+ * The queue reserves memory in steps of this many bytes. The reserved amount is rounded down, so a queue with only a
+ * few small results reserves nothing.
  */
 const stepBytes = 64 * 1024;
 /** The memory overhead of a result, in addition to its response. */

@@ -28,27 +28,24 @@ import type {
 // - Amnesia: a member that has lost its data runs under its old id. It could vote twice in one term, or help to elect
 //   a leader that lacks an entry which the member had acknowledged.
 //
-// "The state" in this file is the option `initial-cluster-state`. A member with a cluster secret always follows the
-// rules for `auto`, whatever that option says (see `effectiveState`).
+// The rules depend on the option `initial-cluster-state`, which is `auto`, `existing` or `new`. A member with a cluster
+// secret always follows the rules for `auto`, whatever the option says (see `effectiveState`).
 //
-// A wiped member has an empty directory, so only its peers can tell it from a new member. If the peers know that the
-// member has run:
+// A wiped member has an empty directory, so only its peers can distinguish it from a new member. If the peers know that
+// the member has run, the outcome depends on the option:
 //
-// - With a cluster secret or the state `auto`, it asks the cluster to replace its old id, and joins as a learner with
-//   a new id. If it has no way to ask (`canRequestAdmission`), it refuses to start with `already-started`.
-// - With no secret and the state `existing`, it refuses to start with `already-started`. An operator must remove it
-//   and add it again.
-// - With no secret and the state `new`, it refuses in the same way, unless it is an initial member. An initial member
-//   starts under its old id, and stops when it connects to a peer that knows that this id has run.
+// - `auto`: The member asks the cluster to replace its old id, and joins as a learner with a new id. If the member has
+//   no way to ask (`canRequestAdmission`), it refuses to start with `already-started`.
+// - `existing`: The member refuses to start with `already-started`. An operator must remove it and add it again.
+// - `new`: The member refuses in the same way, unless it is an initial member. An initial member starts under its old
+//   id. It stops as soon as it connects to a peer that knows that this id has run.
 //
 // If no peer answers, a wiped member cannot learn that it has run, and acts like a new member:
 //
-// - With a cluster secret or the state `auto`, it waits without a limit. It can bootstrap alone only if it knows of
-//   no other member at all.
-// - With no secret and the state `existing`, it refuses to start with `cluster-unreachable` after `roundsMax` rounds.
-// - With no secret and the state `new`, it bootstraps after `gatherMs` with the id derived from `initial-cluster`,
-//   unless it finds a backup of its cluster. It stops later, when it connects to a peer that knows that this id has
-//   run.
+// - `auto`: The member waits without a time limit. It can bootstrap alone only if it knows of no other member at all.
+// - `existing`: After `roundsMax` rounds, the member refuses to start with `cluster-unreachable`.
+// - `new`: After `gatherMs`, the member bootstraps with the id derived from `initial-cluster`, unless it finds a backup
+//   of its cluster. The member stops later, when it connects to a peer that knows that this id has run.
 
 export const defaultStartLimits: StartLimits = {
   answerTimeoutMs: 2_000,
@@ -60,8 +57,10 @@ export const defaultStartLimits: StartLimits = {
 };
 
 /**
- * Decides the next step of a process whose data directory is empty, is unusable, or holds a cluster of one although
- * `initial-cluster` now lists peers.
+ * Decides the next step of a starting process in one of these cases:
+ * - The data directory is empty.
+ * - The data directory is unusable.
+ * - The data directory belongs to a single-member cluster, but `initial-cluster` now lists peers.
  */
 export function decideStart(facts: StartFacts): StartDecision {
   const { directory } = facts;
@@ -93,8 +92,8 @@ export function effectiveState({
 }
 
 /**
- * The member has run as a cluster of one, and `initial-cluster` now lists peers. The member starts only if all of those
- * peers are empty, so that they can join its cluster.
+ * Decides for a member that has run as a single-member cluster, when `initial-cluster` now lists peers. The member
+ * starts only if none of those peers has data, because a peer must be empty to join this member's cluster.
  */
 function decideAfterRunningAlone({ asked }: StartFacts): StartDecision {
   const peerWithData = asked.find((each) =>
@@ -140,9 +139,9 @@ function decideWithUnusableData(facts: StartFacts, formerOwner: FormerOwner | nu
   if (restored?.obstacles.length === 0) return { kind: 'join', joined: restored.joined };
   if (restored !== null && !hasAnyMemberRun(running)) return wait(restoredClusterIsIncomplete(restored));
 
-  // A request for a new id makes the cluster remove only the member at this process's peer URL. If the cluster lists
-  // the directory's former owner under another URL, that owner would stay a member although its data is gone. So wait
-  // until the operator corrects the URL or removes that member.
+  // When this process requests a new id, the cluster removes only the member at this process's peer URL. The cluster
+  // may list the directory's former owner under another URL. That member would then stay in the cluster although its
+  // data is gone. So wait until the operator corrects the URL or removes that member.
   const own = findOwn(latest, peerUrl);
   const formerEntry = latest.committed.configuration.addresses.find(({ id }) => id === formerOwner?.memberId);
   if (formerEntry !== undefined && formerEntry.id !== own?.address.id) {
@@ -173,9 +172,9 @@ function decideNew(facts: StartFacts): StartDecision {
   const loading = asked.find(isLoadingRestore);
   if (loading !== undefined) return keepWaiting(`${loading.url} is loading a restored state`);
 
-  // The peers already run the cluster that lists this initial member, so start under the id from `initial-cluster`.
-  // This is meant for a member that starts late, but a wiped initial member gets here too. The peer handshake stops a
-  // wiped member later, when a peer reports that its id has run before (docs/decisions/0016).
+  // If the peers already run this initial member's cluster, start under the id derived from `initial-cluster`. This
+  // rule is meant for a member that starts late, but it also lets a wiped initial member start. The wiped member is
+  // stopped later, in the peer handshake, when a peer reports that the id has run before (docs/decisions/0016).
   const isOwnCluster = ({ clusterId, committed }: Running): boolean =>
     clusterId === ids.clusterId && committed.configuration.addresses.some(({ id }) => id === ids.memberId);
   if (hasBegun(facts, running.filter(isOwnCluster))) return bootstrap(facts);
@@ -188,8 +187,9 @@ function decideNew(facts: StartFacts): StartDecision {
   const [latest] = foreign;
   if (latest !== undefined) return decideNewBesideCluster(facts, latest, foreign);
 
-  // A peer that reports no configuration may still belong to another cluster. The signs are that it rejects this
-  // process's certificate, or that it has unread data (`isIncomplete`) under another cluster id.
+  // A peer that reports no configuration may still belong to another cluster. There are two signs of that:
+  // - The peer rejects this process's certificate.
+  // - The peer reports another cluster id, and has data that it has not read or cannot read (`isIncomplete`).
   for (const each of asked) {
     if ('problem' in each) {
       if (!each.rejectsCertificate) continue;
@@ -201,8 +201,9 @@ function decideNew(facts: StartFacts): StartDecision {
     }
     const { committed, isIncomplete, clusterId, history } = each.description;
     if (committed !== null || !isIncomplete || clusterId === ids.clusterId) continue;
-    // This peer has data of another cluster, but reports no configuration. If it reports a timeline (`history`), it has
-    // only just joined that cluster, so wait until it has the configuration. Otherwise refuse to bootstrap.
+    // This peer has data of another cluster, but reports no configuration. If the peer reports a timeline (`history`),
+    // it has only just joined that cluster. In that case, wait until the peer has the configuration. Without a
+    // timeline, refuse to bootstrap.
     return history === undefined ? refuseSecondCluster(facts, each.url) : keepWaiting(stillReading(each.url));
   }
 
@@ -211,8 +212,9 @@ function decideNew(facts: StartFacts): StartDecision {
 }
 
 /**
- * Decides for a process that has the state `new`, but whose peers already run a different cluster than it would
- * bootstrap. The process joins the peers' cluster if an operator has added it to that cluster.
+ * Decides for a process whose `initial-cluster-state` is `new`, when its peers already run a cluster other than the one
+ * that the process would bootstrap. The process joins the peers' cluster if an operator has added the process as a
+ * member.
  */
 function decideNewBesideCluster(
   facts: StartFacts,
@@ -243,8 +245,8 @@ function decideNewBesideCluster(
 }
 
 /**
- * Decides for an empty directory and the state `existing`, with which the operator says that this member has already
- * been added to a cluster. The process never bootstraps, and never requests admission.
+ * Decides for an empty directory when `initial-cluster-state` is `existing`. That value means that the operator has
+ * already added this member to a cluster. The process never bootstraps, and never requests admission.
  */
 function decideExisting(facts: StartFacts): StartDecision {
   const { asked, others, name, peerUrl } = facts;
@@ -283,17 +285,18 @@ function decideExisting(facts: StartFacts): StartDecision {
 }
 
 /**
- * Decides for an empty directory and the state `auto`. Depending on the peers' answers, the process bootstraps, joins,
- * or asks the cluster for a new member id. If the cluster already lists a member at the process's peer URL, the new id
- * replaces that member.
+ * Decides for an empty directory when the effective `initial-cluster-state` is `auto`. Depending on the peers' answers,
+ * the process bootstraps, joins, or asks the cluster for a new member id. If the cluster already lists a member at the
+ * process's peer URL, that request also removes the listed member.
  */
 function decideAuto(facts: StartFacts): StartDecision {
   const { asked, ids, isListed, state, peerUrl } = facts;
   const keepWaiting = waitToBootstrap(facts);
   if (isOwnUrlTaken(facts)) return keepWaiting(ownUrlIsTaken(peerUrl));
 
-  // Only an initial member may bootstrap, so `initial-cluster` must contain this member's name (`isListed`). If a list
-  // from DNS has this member under a different name, the member can only join.
+  // Only an initial member may bootstrap, so `initial-cluster` must contain this member's name (`isListed`). The name
+  // can be missing when `initial-cluster` comes from DNS, which may list this member under a different name. The member
+  // can then join, but not bootstrap.
   const initialIds = isListed && state !== 'existing' ? ids : null;
   const running = runningOf(asked);
   const [latest] = running;
@@ -306,9 +309,9 @@ function decideAuto(facts: StartFacts): StartDecision {
 
   const restored = findRestoredIdentity(facts, running, initialIds);
   if (restored?.obstacles.length === 0) return { kind: 'join', joined: restored.joined };
-  // A cluster that was restored from a backup has reserved an id for this process, but some peers have not confirmed
-  // that the id is unused. If no member of that cluster has run yet, wait for those peers. If a member has run, waiting
-  // is unnecessary, because the cluster can admit this process under a new id.
+  // The cluster was restored from a backup, and the restore reserved an id for this process. Some peers have not yet
+  // confirmed that the id is unused. Wait for those peers only if no member of the cluster has run yet. Once any member
+  // has run, the cluster can admit this process under a new id instead.
   if (restored !== null && !hasAnyMemberRun(running))
     return keepWaiting(restoredClusterIsIncomplete(restored));
 
@@ -345,9 +348,9 @@ function isKnownToHaveRun({ address }: OwnEntry, running: readonly Running[]): b
 }
 
 /**
- * Whether some process may have run under the id of `own`. True for every voter, even if no peer has recorded its
- * start, because it may have voted. Counting every voter does not lock out new members, because a new member is always
- * added as a learner.
+ * Whether some process may have run under the id of `own`. Always true if `own` is a voter: a voter may have voted even
+ * if no peer has recorded its start. This rule does not lock out new members, because a new member is always added as a
+ * learner.
  */
 function mayHaveRun(own: OwnEntry, running: readonly Running[]): boolean {
   return own.isVoter || isKnownToHaveRun(own, running);
@@ -397,7 +400,7 @@ function isLoadingRestore(asked: Asked): boolean {
 
 /**
  * Whether a peer has bootstrapped with another `initial-cluster` or token, and still waits for this member's vote. Such
- * a peer has committed nothing, so it must not keep the correctly configured initial members from bootstrapping.
+ * a peer has committed nothing. The correctly configured initial members must therefore still be able to bootstrap.
  */
 function isMisconfiguredInitialMember(peer: Running, peerUrl: string): boolean {
   return (

@@ -6,9 +6,9 @@ import { writeMark } from '@quorate/storage/internal';
 // A marker file in the data directory, which records that the member has asked the cluster to replace it.
 //
 // The cluster removes the old member and adds its successor in one step. The process may crash right after that step.
-// If the next start can open the old data, that start learns only that the member was removed. The marker file shows
-// that the member asked for this removal itself, and so may rejoin. Without the file, the member assumes that an
-// operator removed it.
+// If the restarted process can open the old data, it learns only that the member was removed, and not why. The marker
+// file shows that the member itself asked for the removal, so the member may rejoin. Without the file, the member
+// assumes that an operator removed it.
 
 function markPath(dataDir: string): string {
   return `${dataDir}/replacement-requested`;
@@ -27,8 +27,9 @@ export function hasRequestedReplacement(dataDir: string): boolean {
 }
 
 /**
- * Deletes the marker file. Call it once the directory's owner is known to be a member of the cluster. If the file
- * stayed and an operator later removed the member, the member would take that removal for its own request, and rejoin.
+ * Deletes the marker file. Call this once the member that owns the directory is known to belong to the cluster. A
+ * leftover file would be harmful if an operator later removed the member. The member would assume that it had requested
+ * the removal itself, and would rejoin.
  */
 export function forgetReplacementRequest(dataDir: string, logger: Logger): void {
   if (!hasRequestedReplacement(dataDir)) return;
