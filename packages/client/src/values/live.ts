@@ -12,7 +12,10 @@ import { Mirror, type Step } from './mirror.ts';
 
 /** A live value or map at one moment. */
 export type LiveState<Current> = {
-  /** For `live`, the value, or undefined if the key does not exist. For `liveMap`, the Map, which is updated in place. */
+  /**
+   * The data itself. With `live()`, this is the key's value, or undefined if the key does not exist. With `liveMap()`,
+   * this is a Map that is updated in place.
+   */
   readonly current: Current;
   /** The store revision that `current` reflects. It can decrease if the cluster is restored from a backup. */
   readonly revision: number;
@@ -43,25 +46,26 @@ export type LiveUpdate<Current> = LiveState<Current> & {
 };
 
 /**
- * A local copy of a value or a map that stays in sync with the store through failovers, compactions and restores, until
- * it or its client is closed. The changes of a transaction appear together. Read `current` whenever you need it, or
- * loop over `latest()` with `for await`.
+ * A local copy of a value or a map. The copy stays in sync with the store, even through failovers, compactions and
+ * restores. Syncing stops when you close the copy or its client. The changes of a transaction appear together. Read
+ * `current` whenever you need it, or loop over `latest()` with `for await`.
  *
- * A `for await` loop over the object itself gets every state, even one that is outdated by then. It yields, in order:
+ * You can also loop over the `Live` object itself. Such a loop receives every state, even if a newer state already
+ * exists. The loop receives, in order:
  *
  * 1. The current state.
  * 2. The new state after each revision that changes the value or map, and after each change of `isInTouch`.
  *
- * If the loop falls 4 MiB behind, or a compaction or a restore makes it miss changes, one update covers all the missed
- * changes. Each loop has its own Map, which does not change while the loop's body runs. `close` ends all loops without
- * an error.
+ * The loop can miss states after a compaction or a restore, or when its backlog of changes exceeds 4 MiB. One update
+ * then covers all the missed changes. Each loop has its own Map, which does not change while the loop's body runs.
+ * `close` ends all loops without an error.
  */
 export type Live<Current> = LiveState<Current> &
   AsyncIterable<LiveUpdate<Current>> &
   AsyncDisposable & {
     /**
      * Yields the current state, and then the newest state whenever it has changed. All changes that happen while the
-     * loop's body runs arrive as one update. Use it whenever the body awaits something:
+     * loop's body is running are merged into one update. Use `latest()` whenever the loop's body contains an `await`:
      * `for await (const { current, changed } of live.latest())`.
      */
     latest(): AsyncIterableIterator<LiveUpdate<Current>>;
@@ -80,8 +84,8 @@ export type Live<Current> = LiveState<Current> &
 
 const narrower = 'Give a longer prefix to client.values or client.liveMap.';
 /**
- * The advice to show when a program passes the option `prefix`, `key`, `from` or `to` to a view (`client.values`) or a
- * live map, which do not support them. These options are refused, because ignoring them would give a program more keys
+ * The advice in the error message for the range options `prefix`, `key`, `from` and `to`. Views (`client.values`) and
+ * live maps do not support these options. The options are refused, because ignoring them would give a program more keys
  * than it asked for.
  */
 export const insteadOfRange = { prefix: narrower, key: narrower, from: narrower, to: narrower };
@@ -95,8 +99,8 @@ const liveOptions = new OptionNames<LiveOptions>(
 );
 
 /**
- * Opens the live values and maps of a client. In the methods, `surplus` is the argument that the program passed after
- * the options, if any. It is passed on to the check of the options.
+ * Opens a client's live values and live maps. If the program passed an extra argument after the options, the methods
+ * receive that argument as `surplus`. They hand it to `liveOptions.check`, which refuses it.
  */
 export class LiveOpener<Value> {
   readonly #client: MirrorClient;

@@ -28,7 +28,8 @@ export function compareWithLog(
       advice`the other members call this one at ${own.peerUrls.join(',')}, and not at ${initialAdvertisePeerUrls.join(',')} as ${setting('initial-advertise-peer-urls')} says; if it has moved, ${{ kind: 'move-member', id, peerUrls: initialAdvertisePeerUrls }}`,
     );
   }
-  // With `auto`, `initial-cluster` is expected to keep listing the initial members, even after membership changes.
+  // If `initial-cluster-state` is `auto`, a difference in the member list needs no warning. In that mode,
+  // `initial-cluster` is expected to keep listing the initial members, even after the membership has changed.
   if (initialClusterState === 'auto') return warnings;
   const others = initialCluster.filter((member) => member.name !== name).map((member) => member.peerUrl);
   const loggedOthers = logged.addresses.filter((address) => address.id !== self);
