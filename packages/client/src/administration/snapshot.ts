@@ -9,7 +9,7 @@ import { cancelled, QuorateError } from '../quorate-error.ts';
 /** A part of a snapshot. */
 export type SnapshotPart = {
   readonly bytes: Uint8Array;
-  /** About how many bytes follow. 0 in the last part. */
+  /** The approximate number of bytes after this part. 0 in the last part. */
   readonly remainingBytes: number;
   /** The revision of the snapshot. 0 if the server does not report it, as with etcd. */
   readonly revision: number;

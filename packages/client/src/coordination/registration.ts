@@ -27,7 +27,9 @@ type Placement = { readonly lease: Lease; readonly holder: bigint; readonly revi
  * key expires.
  */
 const lostLeasesMax = 8;
-/** How many times in a row a registration tries to write its key. After that it reports a conflict and backs off. */
+/**
+ * The limit on consecutive attempts to write the key. If all fail, the registration reports a conflict and backs off.
+ */
 const attemptsMax = 3;
 /**
  * The most registrations of one client that share a key. Beyond this number, the oldest are closed. Without the limit,
@@ -56,9 +58,11 @@ export type Registration = AsyncDisposable & {
    */
   readonly isRegistered: boolean;
   /**
-   * Deletes the key, unless another process has taken it over, or this client has another open registration with the same
-   * value. Close the registration before the client, or the key stays for `ttlSeconds`. Idempotent, and never rejects: in
-   * an outage the error goes to `onError`, and the key expires.
+   * Deletes the key. The key stays if another process has taken it over, or if this client has another open
+   * registration with the same key and value.
+   *
+   * Close the registration before you close the client. Otherwise the key stays for `ttlSeconds`. This method is
+   * idempotent and never rejects. In an outage, the error goes to `onError` and the key expires.
    */
   close(): Promise<void>;
 };
@@ -66,8 +70,9 @@ export type Registration = AsyncDisposable & {
 /**
  * Implements `Registration`. The key belongs to the registration whose lease it is attached to.
  *
- * A new registration takes the key over from any registration that has it, but does so only once. What happens to the
- * displaced registration depends on whether it has the same client and the same value as the new one:
+ * A new registration takes the key over from any registration that has it. The displaced registration does not take
+ * the key back, except after a restore (see `#generation`). What happens to the displaced registration depends on the
+ * client and the value of the new one:
  * - Another client: the displaced registration waits until the key is gone, so that the two never fight over the key.
  * - The same client, another value: the displaced registration is closed. It is closed after the takeover, so the key
  *   is never absent.
@@ -101,7 +106,8 @@ export class KeptRegistration implements Registration {
   /** Whether `ready` has resolved. */
   #isReady = false;
   /**
-   * Whether `register` has resolved. If `register` has rejected, `#end` leaves earlier registrations of the key open.
+   * Whether the `register` call that created this registration has resolved. If that call rejects, this registration
+   * replaces nothing when it ends: `#end` does not close the earlier registrations of the key.
    */
   #isAccepted = false;
   /**
@@ -247,7 +253,10 @@ export class KeptRegistration implements Registration {
     });
   }
 
-  /** Resolves to null if the key has changed meanwhile, or the lease has ended. */
+  /**
+   * Makes one attempt for `#place`: reads the key, then writes it if necessary. Resolves to null if the key changed
+   * between the read and the write, or if `lease` no longer exists.
+   */
   async #tryToPlace(lease: Lease, isRetry: boolean): Promise<Placement | null> {
     const { signal } = this.#supervisor;
     const key = this.#key;
@@ -291,8 +300,8 @@ export class KeptRegistration implements Registration {
   }
 
   /**
-   * Resolves when the key is deleted, or taken over by a registration that does not share it. Rejects if this
-   * registration's lease is lost.
+   * Watches the key. Resolves when the key is deleted, or when another registration takes it over. A takeover by a
+   * registration that shares the key with this one does not count. Rejects if this registration's lease is lost.
    */
   async #follow({ lease, holder, revision }: Placement): Promise<void> {
     using link = new LinkedSignal(lease.lost, this.#supervisor.signal);
@@ -316,8 +325,8 @@ export class KeptRegistration implements Registration {
   async #end(): Promise<void> {
     this.#ready.reject(this.#supervisor.signal.reason);
     // Close the earlier registrations that this one replaces. Otherwise one of them would see the key disappear, and
-    // write its old value again. There is one exception: an earlier registration stays open if its `ready` and this
-    // registration's `ready` are both unresolved, as when both were made during an outage.
+    // write its old value again. There is one exception: if this registration never became ready, it does not close an
+    // earlier one that is not ready either. That happens, for example, when both were created during an outage.
     const replaced = this.#isAccepted
       ? this.#outdated.filter((earlier) => this.#isReady || earlier.#isReady)
       : [];

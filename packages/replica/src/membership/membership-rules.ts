@@ -8,9 +8,9 @@ export type ClusterView = {
   /** The present configuration, which is committed and not joint. */
   readonly configuration: Configuration;
   /**
-   * Whether the leader has received a message from the member within an election timeout. In the final check before a
-   * change of voters is proposed, the member must also have just answered a ping (`RollCall`). True for the leader
-   * itself.
+   * Whether the leader has received a message from the member within an election timeout. Always true for the leader
+   * itself. The leader checks a change of voters once more just before proposing it. In that final check, a member is
+   * active only if it has also just answered a ping (`RollCall`).
    */
   readonly isActive: (id: MemberId) => boolean;
   /** Whether the member has ever run. */
@@ -63,14 +63,14 @@ export function planChange(changes: readonly MembershipChange[], view: ClusterVi
 }
 
 /**
- * Plans the first step of a removal: demotes the `leaving` voters to learners. As learners they still learn the
- * outcome of their pending writes, but accept no new ones. Returns null if the remaining voters would lack a running
- * quorum.
+ * Plans the first step of a removal: demotes the `leaving` voters to learners. As learners they still learn the outcome
+ * of their pending writes, but accept no new ones. Returns null if too few of the remaining voters are running to form
+ * a quorum.
  *
- * The second step is the removal itself. Only this leader's memory records that the second step is due, so a change
- * of leader loses that step. The planned configuration therefore marks the demoted members with `becomesVoter`, which
- * makes a leader promote them again if the removal is not completed. This leader does not promote them between the
- * two steps, because a leader promotes nobody while it runs a change.
+ * The second step is the removal itself. The leader tracks that pending step only in memory, so a new leader would not
+ * perform it. The planned configuration therefore marks the demoted members with `becomesVoter`. If the removal is not
+ * completed, that mark makes a leader promote them again. The current leader does not promote them between the two
+ * steps, because automatic promotion is suspended while a membership change is in progress.
  */
 export function planDemotion(leaving: readonly MemberId[], view: ClusterView): ChangePlan | null {
   const draft = new Draft(view.configuration);
@@ -137,9 +137,9 @@ function addMember(
       `a cluster has at most ${limits.votersMax} voters: remove one first, or add a learner`,
     );
   }
-  // A cluster may already have more learners than the limit allows: in release 0.4.0 and earlier, an interrupted
-  // removal could leave extra ones. So allow as many learners as there were before this change. Otherwise even a
-  // request that removes one learner and adds its replacement would be refused.
+  // A cluster may already have more learners than the limit allows. In release 0.4.0 and earlier, an interrupted member
+  // removal could leave extra learners behind. So allow as many learners as there were before this change. Otherwise
+  // even a request that removes one learner and adds its replacement would be refused.
   const before =
     configuration.learners.length - configuration.addresses.filter((one) => one.becomesVoter === true).length;
   if (!becomesVoter && draft.learners.size - waiting >= Math.max(limits.learnersMax, before)) {
@@ -188,9 +188,9 @@ function checkUrls(draft: Draft, peerUrls: readonly string[], owner: MemberId | 
 }
 
 /**
- * If `voters` differs from the present voters, throws a ReplicaError unless a majority of `voters` have started and
- * are active. A voter that is down does not count towards that majority, because it may never return. Voters that the
- * change removes need not be running.
+ * Throws a ReplicaError unless a majority of the proposed `voters` have started and are active. Skips the check if the
+ * set of voters does not change. A voter that is down does not count towards that majority, because it may never
+ * return. The voters being removed need not be running.
  */
 function checkVoters({ configuration, isStarted, isActive }: ClusterView, voters: readonly MemberId[]): void {
   if (!changesVoters(configuration, voters)) {
