@@ -79,7 +79,8 @@ function appendProposals(
   const held = Math.max(leader.uncommittedBytes, state.persistence.pendingBytes);
   let bytes = held;
   for (const { data } of proposals) {
-    // Accept a command larger than the limit if nothing else is pending, or it could never be accepted.
+    // If nothing else is pending, accept even a command that is larger than the limit. Without this exception, such a
+    // command would always be refused.
     if (bytes > 0 && bytes + data.byteLength > options.uncommittedMaxBytes) {
       break;
     }

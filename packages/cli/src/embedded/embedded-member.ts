@@ -11,8 +11,8 @@ export type EmbeddedMember = AsyncDisposable & {
    */
   readonly client: QuorateClient;
   /**
-   * The URLs at which the member listens for other clients. With `shared` they are the host's URLs, and the list is empty
-   * during a takeover.
+   * The URLs at which the member listens for other clients. With `shared`, these are the URLs of the process that runs
+   * the member. The list is empty while another process is taking over from that process.
    */
   readonly clientUrls: readonly string[];
   /**
@@ -29,25 +29,31 @@ export type EmbeddedMember = AsyncDisposable & {
    */
   readonly ready: Promise<void>;
   /**
-   * Resolves with the error if the member had to stop, for example because its disk failed. Calls that the member cannot
-   * serve then fail at once, with `unavailable` and the cause. Call `close` afterwards. Never rejects.
+   * Resolves with the error if the member had to stop, for example because its disk failed. After that, any call that
+   * the member cannot serve fails at once, with `unavailable` and the cause. Call `close` once this promise has
+   * resolved. The promise never rejects.
    *
-   * With `shared` it resolves in all processes, also if the member fails to start during a takeover. The exit of the host
-   * process does not count as a failure.
+   * With `shared`, the promise resolves in all processes. It also resolves if a process takes over as the host but
+   * cannot start the member. The exit of the host process does not count as a failure.
    */
   readonly failed: Promise<Error>;
   /**
    * Saves this member's data to a file for `restoreMember`, while the member keeps serving. The file appears, or replaces
-   * an older file, only when it is complete and on disk. Its directory must exist. If authentication is on, `user` needs
-   * the role root. Rejects with a `ConfigurationError`, a `QuorateError`, or a `ServerError` if the file cannot be
-   * written.
+   * an older file, only when it is complete and on disk. If authentication is on, the user named in the option `user`
+   * needs the role `root`.
+   *
+   * Rejects with:
+   * - a `ConfigurationError` if `file` is not a path in an existing directory.
+   * - a `QuorateError` if the request for the data fails.
+   * - a `ServerError` if the file cannot be written.
    */
   saveBackup(file: string): Promise<void>;
   /**
-   * Transfers leadership, closes `client` and closes the files. Loops over `client.watch` and `client.observe` end
-   * without an error. Calls in flight reject with `client-closed`. Idempotent.
+   * Transfers leadership, closes `client` and closes the files. Any loop over `client.watch` or `client.observe` ends
+   * without an error. Any pending call rejects with `client-closed`. Idempotent.
    *
-   * With `shared` it ends only this process's use of the member. If this process is the host, another process takes over.
+   * With `shared`, `close` ends only this process's use of the member. If this process is the host, another process
+   * takes over.
    */
   close(): Promise<void>;
 };

@@ -20,7 +20,7 @@ export type TracedError = {
 export type TracedCall = {
   /** Such as `put`, `values.update` or `transaction.commit`. */
   readonly method: string;
-  /** Set before the event `error`. */
+  /** Why the call failed. The client sets this field before it publishes the `error` event. */
   error?: TracedError;
   /** How many times the callback of `transact` or `values.update` has started. Absent until the callback first runs. */
   runs?: number;
@@ -37,7 +37,10 @@ export type TracedCall = {
 
 /** The message of the channel `quorate:retry`: an attempt has failed, and another one follows. */
 export type RetryMessage = {
-  /** The calls that the request serves. Empty for background work, and while `quorate:call` has no subscriber. */
+  /**
+   * The calls that the request serves. The list is empty for background work. It is also empty if `quorate:call` has no
+   * subscriber.
+   */
   readonly calls: readonly TracedCall[];
   /**
    * The endpoint at which the attempt failed. Null if the attempt went to all voters at once (replication mode
@@ -50,17 +53,18 @@ export type RetryMessage = {
 };
 
 /**
- * The message of the channels `quorate:hedge` (a copy of an overdue request goes to another member) and
- * `quorate:endpoint` (a request for the leader uses another connection than the previous one did).
+ * The message of two channels:
+ * - `quorate:hedge`: a request is overdue, so the client sends a copy of it to another member.
+ * - `quorate:endpoint`: the client sends a request for the leader over a different connection than the previous one.
  */
 export type EndpointMessage = {
   /** The calls that the request serves: several for a batch of puts, and none for background work. */
   readonly calls: readonly TracedCall[];
-  /** The `host:port` of the overdue request (`quorate:hedge`), or of the previous request (`quorate:endpoint`). */
+  /** The `host:port` to which the overdue request (`quorate:hedge`) or the previous one (`quorate:endpoint`) went. */
   readonly from: string;
   /**
-   * The `host:port` of the copy (`quorate:hedge`), or of the new request (`quorate:endpoint`). It can equal `from` if
-   * one address leads to several members, as with a proxy.
+   * The `host:port` to which the client sends the copy of the overdue request (`quorate:hedge`) or the new request
+   * (`quorate:endpoint`). `to` can equal `from` if one address leads to several members, as with a proxy.
    */
   readonly to: string;
 };

@@ -68,8 +68,8 @@ const compare =
 
 /**
  * Keeps members that have lost their data from bootstrapping an empty cluster while a backup of that data exists. The
- * backup can be unreachable during the bootstrap, so an initial member keeps searching while it runs.
- * `decideLateBackup` decides what to do about a backup that is found only after the bootstrap.
+ * backup can be unreachable during the bootstrap. So an initial member continues to search for a backup in the
+ * background after it has started. `decideLateBackup` decides what to do if such a search finds one.
  */
 export class BootstrapGuard {
   readonly options: BootstrapGuardOptions;
@@ -102,8 +102,8 @@ export class BootstrapGuard {
   }
 
   /**
-   * Called when the member bootstraps. `passed` has the backup searches that found nothing or timed out. Logs each
-   * timeout, and prepares the `BootstrapNote` that `watch` writes.
+   * Called when the member bootstraps. Logs each backup search that timed out, and prepares the `BootstrapNote` that
+   * `watch` writes. The argument `passed` lists the searches that found nothing or timed out.
    *
    * `passed` can be empty. Either there is nothing to search, or peers already run the cluster and this member did not
    * need a search of its own. No note is prepared then, and this member will not search the bucket in the background.
@@ -212,9 +212,9 @@ export class BootstrapGuard {
   }
 
   /**
-   * Writes a record to the bucket that links `bootstrapId`, the id derived from `initial-cluster` and the token, to
-   * the id of the running cluster. Does so only if the two ids differ, as they do after a restore. A wiped member can
-   * compute only `bootstrapId`, and follows the record to find the backup.
+   * Writes a record to the bucket if the id of the running cluster differs from `bootstrapId`, as it does after a
+   * restore. The record maps `bootstrapId` to the cluster's id. A member that has lost its data can compute only
+   * `bootstrapId`, from `initial-cluster` and `initial-cluster-token`. That member uses the record to find the backup.
    */
   async #recordInitialMembers(member: Member): Promise<void> {
     const { bootstrapId, backup } = this.options;
@@ -265,9 +265,9 @@ export class BootstrapGuard {
       const backup = earlier ?? latest;
       if (backup === null) continue;
       // Find out whether all of this cluster's own backups can be recognized by their history id. A cluster has a
-      // history id only from cluster version 5 on, so writes that it backed up at a lower version lack the id.
-      // `hasDefaultRetention` is otherwise unrelated, but rules that out: it is set only if the cluster version was
-      // raised before the first write.
+      // history id only from cluster version 5 on, so backups made at a lower version lack the id.
+      // `hasDefaultRetention` is about compaction, but it is set only if the cluster version was raised before the
+      // first write. So if the flag is set, no write was backed up without the id.
       const marksOwnBackups = member.store.times.hasDefaultRetention;
       const decision = decideLateBackup({
         note,
