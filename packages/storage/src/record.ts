@@ -16,7 +16,7 @@ export const recordHeaderBytes = 12;
 /** The largest payload, whose length must fit in 24 bits. */
 export const recordPayloadMaxBytes = 0xff_ffff;
 
-/** The bytes of an entry's payload that precede its data: term and index. */
+/** The size of the term and the index, which precede the data in an entry's payload. */
 export const entryPrefixBytes = 16;
 
 /** The most bytes of data that one entry can carry: nearly 16 MiB. */
@@ -67,7 +67,7 @@ export type LogRecord =
   | ({ readonly type: 'checkpoint' } & Checkpoint)
   | { readonly type: 'vote'; readonly term: Term; readonly vote: MemberId | null }
   | { readonly type: 'commit'; readonly index: LogIndex }
-  /** A leader replaced the entries from `from` on. */
+  /** A leader replaced the entries at index `from` and above. */
   | { readonly type: 'truncate'; readonly from: LogIndex }
   | { readonly type: 'entry'; readonly entry: Entry }
   | ({ readonly type: 'snapshot' } & SnapshotMarker)

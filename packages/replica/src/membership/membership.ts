@@ -36,8 +36,8 @@ import { removedError } from './removed-error.ts';
 const promotionLagMaxEntries = 1000;
 
 /**
- * A member believes reports of its own removal only if they come from a majority of its peers (see `turnedAway`).
- * This long after the first report, unreachable peers no longer count when that majority is computed.
+ * A member believes reports of its own removal only if they come from a majority of its peers (see `turnedAway`). Once
+ * this much time has passed since the first report, the majority is computed without the unreachable peers.
  */
 const silenceMs = 5_000;
 
@@ -101,7 +101,8 @@ export class Membership implements Feature {
   }
 
   /**
-   * The voter to which this leader should transfer leadership. Null if this member does not lead, or if there is none.
+   * The voter to which this leader should transfer leadership. Null if this member is not the leader, or if no voter is
+   * suitable.
    */
   successor(): MemberId | null {
     const status = this.#driver.core.status();
@@ -186,8 +187,9 @@ export class Membership implements Feature {
   }
 
   /**
-   * Stops this member. Called when a peer knows that this member's id has run before, with another data directory.
-   * Without that directory the member has forgotten its votes and the entries that it acknowledged, so it must not run.
+   * Stops this member. Called when a peer knows that this member has run before, under the same id but with another
+   * data directory. Without that directory, the member has forgotten its votes and the entries that it acknowledged, so
+   * it must not run.
    */
   knownBefore(): void {
     const id = formatMemberId(this.#driver.memberId);
@@ -200,15 +202,15 @@ export class Membership implements Feature {
   }
 
   /**
-   * Called with a message that failed validation. Stops this member if the message shows that the member has lost data,
-   * which is so if both of these hold:
+   * Called with a message that failed validation. Stops this member if the message shows that the member has lost data.
+   * The message shows data loss if both of these conditions hold:
    *
    * - The data directory is new: the member has not yet announced its start to the cluster (`unpublished`).
    * - The message is a heartbeat whose commit index is beyond the end of this member's log.
    *
    * The commit index in a heartbeat never exceeds the last entry that the receiver has acknowledged. So this member
-   * once acknowledged entries that it no longer has: it has run before with another directory, even if the cluster
-   * never recorded that start. It has then lost its votes as well.
+   * once acknowledged entries that it no longer has. It must have run before with another directory, even if the
+   * cluster never recorded that start. The votes that it stored in that directory are lost as well.
    */
   refused(message: Message): void {
     const { core, options } = this.#driver;
@@ -230,8 +232,8 @@ export class Membership implements Feature {
     if (this.#changes.hasWork) this.#changes.turn(this.#view(), this.#driver);
     if (this.#settled !== core.committedConfiguration) {
       this.#settled = core.committedConfiguration;
-      // `#settle` stops this member if it was removed. Defer that by one iteration, so that the client that requested
-      // the removal gets its response first.
+      // `#settle` stops this member if it was removed. Defer the call by one iteration of the event loop, so that the
+      // client that requested the removal gets its response first.
       clock.defer(() => this.#settle());
     }
   }

@@ -10,18 +10,19 @@ import type { BootstrapGuard } from './bootstrap-guard.ts';
 import { effectiveState, decideStart } from './decide-start.ts';
 import type { StartDecision, StartFacts, StartMemory, StartOutcome, StartSettings } from './start-facts.ts';
 
-/** The network of a process that does not run a member yet. */
+/** How a starting process communicates with its peers before it runs as a member of a cluster. */
 export interface StartPeers {
   readonly port: {
     /**
-     * A random id that this process puts in its answers to inquiries, so that it can be told from other processes.
+     * A random id that distinguishes this process from other processes. The process includes the id in its answer
+     * whenever it is asked to describe its cluster (see `ask`).
      */
     readonly id: MemberId;
     /** The peer URLs of running members that have connected to this process and hold the cluster secret. */
     readonly greeters: ReadonlySet<string>;
     /**
-     * A running member that connects to this process announces the log index of its committed configuration. This is
-     * the highest such index so far, or 0 if no member has connected.
+     * The highest configuration index that a running member has announced to this process, or 0 if no member has
+     * connected. Each member announces the log index of its committed configuration when it connects.
      */
     readonly heardOf: number;
   };
@@ -37,7 +38,7 @@ export interface StartPeers {
 
 export type StartHost = {
   readonly peers: StartPeers;
-  /** Searches for a backup of the cluster before a bootstrap. If absent, there is no search. */
+  /** Searches for a backup of the cluster before a bootstrap. If no guard is given, the search is skipped. */
   readonly bootstrapGuard?: BootstrapGuard | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -45,12 +46,15 @@ export type StartHost = {
   readonly onWaiting?: ((reason: string) => void) | undefined;
 };
 
-/** A waiting member logs each new reason at once, and repeats a reason after this interval. */
+/**
+ * The interval after which a starting member logs the same reason for waiting again. A new reason is logged at once.
+ */
 const reportEveryMs = 60_000;
 
 /**
- * Gathers facts and carries out `decideStart` in rounds, until there is an outcome. Resolves with null if the signal is
- * aborted.
+ * Decides how this member starts, for example by bootstrapping a cluster or by joining one. Each round queries the
+ * peers, passes their answers to `decideStart`, and acts on its decision. Rounds repeat until there is an outcome.
+ * Resolves with null if `host.signal` is aborted.
  */
 export async function runStart(settings: StartSettings, host: StartHost): Promise<StartOutcome | null> {
   const { bootstrapGuard, clock, logger, signal } = host;
@@ -105,8 +109,9 @@ export async function runStart(settings: StartSettings, host: StartHost): Promis
 }
 
 /**
- * Asks the peers that are in `initial-cluster` or have connected to this process. Then asks any further members in
- * the latest configuration that those peers report, because `initial-cluster` may be years out of date.
+ * Asks peers to describe their cluster. First asks the peers that are in `initial-cluster` or have connected to this
+ * process. Then takes the latest configuration from their answers, and asks those of its members that have not been
+ * asked yet. The second step is needed because `initial-cluster` may be years out of date.
  */
 async function askAround(
   known: StartSettings & StartMemory,
@@ -150,8 +155,8 @@ async function requestAdmission(
 }
 
 /**
- * Returns a function that reports why the start waits. The function passes every reason to `onWaiting`, but logs each
- * distinct reason only once in an interval of `reportEveryMs`.
+ * Returns a function that reports why this member cannot start yet. The function passes every reason to `onWaiting`,
+ * but logs each distinct reason only once in an interval of `reportEveryMs`.
  */
 function reporter({ clock, logger, onWaiting, signal }: StartHost): (reason: Wording) => void {
   /** All reasons logged since `sinceMs`. A set is needed, because reasons can alternate between rounds. */

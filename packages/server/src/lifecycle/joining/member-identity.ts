@@ -9,8 +9,8 @@ import type { ServerConfiguration } from '../../configuration/server-configurati
  * - For a new directory, if the member joins a cluster: the identity with which `join` resolves.
  * - For a new directory, if the member bootstraps (`join` resolves with null): the identity from `configuration`.
  * - For this member's own directory: `found`.
- * - For a directory with another name, or an initial member's directory with another token: the identity from
- *   `configuration`. The mismatch is then detected when the directory is opened.
+ * - For a directory that stores a different member name, or an initial member's directory that stores a different
+ *   `initial-cluster-token`: the identity from `configuration`. The mismatch is detected when the directory is opened.
  *
  * Membership changes since the directory was created do not affect the result, because they are stored in the log.
  */
@@ -27,7 +27,7 @@ export async function memberIdentity(
   }
   if (found.name !== name) return bootstrapped;
   if (found.joinedAt !== undefined || found.token === token) return found;
-  // Earlier releases did not store the token in the directory. The member id is derived from the token, so an equal
-  // member id shows that the token is the same.
+  // Earlier releases did not store `initial-cluster-token` in the directory. The member id is derived from that token.
+  // So if the stored member id equals the configured one, the token has not changed.
   return found.token === undefined && found.memberId === memberId ? found : bootstrapped;
 }
