@@ -47,7 +47,8 @@ export type StartHost = {
 };
 
 /**
- * The interval after which a starting member logs the same reason for waiting again. A new reason is logged at once.
+ * A member that cannot start yet logs the reason. It logs a new reason at once, and repeats an unchanged reason after
+ * this interval.
  */
 const reportEveryMs = 60_000;
 
