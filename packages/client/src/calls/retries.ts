@@ -13,8 +13,8 @@ import { publishRetry } from '../diagnostics/request-events.ts';
 
 /**
  * The calls that report a member's state. The client first tries them without logging in, so that they work during an
- * outage. This matters on etcd and on earlier releases of Quorate, where a login fails while the cluster has no
- * majority. A member still answers these calls then, without a login, if the client has a certificate.
+ * outage. On etcd and on earlier releases of Quorate, a login fails while the cluster has no majority. Even without a
+ * majority, a member answers these calls without a login if the client has a TLS certificate.
  */
 const sameForAllUsers: ReadonlySet<string> = new Set([
   clusterService.methods.memberList.path,
@@ -60,13 +60,13 @@ export async function tryUntilDone<Response extends object>(
     const { error } = failure;
     if (error.outcome === 'unknown') call.uncertain = error;
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);
-    // If this member keeps rejecting the token and has also refused a login, the client cannot get a token that this
-    // member accepts. Treat the member as unavailable, because another member may still work.
+    // If this member keeps rejecting the auth token and has also refused a login, the client has no way to authenticate
+    // to this member. Treat the member as unavailable, because another member may still work.
     const loginRefusal = logins > 1 && failure.advice === 'log-in' ? route.health.loginRefusal : null;
     if (failure.advice === 'log-in' && route !== refuser) {
-      // This refusal of the token comes from a different member than the previous refusal did. Lower `logins` to at
-      // most 1, so that the call may log in again for this member. Each member may need a new login, because a member
-      // with a wrong clock accepts only the tokens that it has issued itself.
+      // A different member has now rejected the auth token. Cap `logins` at 1, so that the call may log in again for
+      // this member. Each member may need a new login, because a member with a wrong clock accepts only the tokens that
+      // it has issued itself.
       logins = Math.min(logins, 1);
       refuser = route;
     }

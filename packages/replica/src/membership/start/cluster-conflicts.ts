@@ -10,8 +10,8 @@ import type { FormerOwner, StartDecision, StartFacts } from './start-facts.ts';
 type Evidence = {
   readonly running: readonly Running[];
   /**
-   * The running peer to compare with: the other peers and `formerOwner` must have the same cluster id as this peer.
-   * Error messages name this peer's URL.
+   * The reference peer for the cluster id check. The other peers and `formerOwner` must have the same cluster id as
+   * this peer. Error messages include this peer's URL.
    */
   readonly latest: Running;
   /**
@@ -22,12 +22,12 @@ type Evidence = {
 };
 
 /**
- * Keeps a process from joining the wrong cluster, or one side of a split brain. Returns a decision to refuse or to
- * wait, or null if there is no conflict: the running peers, the token and any unusable data all belong to one cluster
- * and one timeline.
+ * Keeps a process from joining the wrong cluster, or one side of a split brain. On a conflict, returns a decision to
+ * refuse or to wait. Returns null if the running peers, the `initial-cluster-token` and any unusable data in the data
+ * directory all belong to one cluster and one timeline.
  *
- * A timeline is one incarnation of a cluster, from a bootstrap, restore or forced recovery on. Its id is the history
- * id.
+ * A timeline is one incarnation of a cluster. It begins with a bootstrap, a restore or a forced recovery. Its id is the
+ * history id.
  */
 export function findConflict(
   { tokenHash }: StartFacts,
@@ -47,8 +47,8 @@ export function findConflict(
       advice`the unusable data in ${setting('data-dir')} is of another cluster than ${latest.url}: move it away to join that one`,
     );
   }
-  // Compare `initial-cluster-token` only if no former owner of the directory is known. A member that has already run in
-  // the cluster belongs to it, even if the member is now started with a different token.
+  // Skip the `initial-cluster-token` check if the data directory is known to hold a member's data (`formerOwner`). That
+  // member has already run in this cluster, so it belongs here even if it is now started with a different token.
   const outsider = running.find((each) => (each.tokenHash ?? tokenHash) !== tokenHash);
   if (tokenHash !== undefined && formerOwner === null && outsider !== undefined) {
     return refuse(
@@ -80,8 +80,8 @@ function findOtherTimeline(
   if (own === undefined) {
     // The unusable data has no history id, so its timeline cannot be compared with the cluster's. Allow the join in two
     // cases only:
-    // - The directory holds nothing of value: its member has never announced its start to a cluster, and it was not
-    //   restored from a backup.
+    // - The directory holds nothing of value. Its member has never told a cluster that it is running, and the directory
+    //   was not restored from a backup.
     // - No peer has a committed history id either.
     const isBlank = unpublished === true && !hasRestoredState(formerOwner);
     const named = claims.find(({ history }) => history.isCommitted);
@@ -106,10 +106,10 @@ function findOtherTimeline(
 }
 
 /**
- * Checks that the peers' log contains the last entry that this directory's unusable data has committed. Returns:
+ * Takes the last committed entry in this directory's unusable data, and checks that the peers have it too. Returns:
  *
  * - A decision to wait, if no peer has committed up to that entry's index yet.
- * - A refusal, if the peer that has committed that far is known to have a different entry at that index.
+ * - A refusal, if the first peer that has committed that far is known to have a different entry at that index.
  * - Null otherwise.
  *
  * Equal history ids do not prove that the peers have the entry. Members that are restarted on old copies of their
