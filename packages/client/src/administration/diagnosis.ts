@@ -30,8 +30,8 @@ export type MemberDiagnosis = {
   readonly settings?: readonly {
     readonly name: string;
     /**
-     * The text to compare between members: the option's value, or a description of the file that the option names.
-     * Empty for an option that is not compared.
+     * The text that should be equal on all members. It is the option's value or, if the value is a file path, a
+     * description of that file. Empty if this option is not compared between members.
      */
     readonly effect: string;
     /** The value to give this option on a new member. Empty if a new member needs no value. */
@@ -60,8 +60,11 @@ export type MemberDiagnosis = {
     readonly rule: string;
     readonly retentionMs: number;
     /**
-     * The number of revisions to keep. If `rule` is `default` or `unset`, it is instead the minimum number of replaced
-     * versions that the default retention keeps.
+     * The meaning depends on `rule`:
+     * - `revision`: the number of revisions to keep.
+     * - `default` or `unset`: the minimum number of old key versions that the default retention keeps. A version is old
+     *   once a later write has replaced it.
+     * - Any other rule: always 0.
      */
     readonly count: number;
   };
@@ -76,7 +79,7 @@ export type BackupDiagnosis = {
   /** Identifies the encryption key without revealing it. Null if the backup is not encrypted. */
   readonly keyId: string | null;
   readonly retentionMs: number;
-  /** Whether the member leads, and so writes the backup. */
+  /** Whether the member is the leader. Only the leader writes the backup. */
   readonly isWriter: boolean;
   /** The backup's lag: the age of the oldest change that is not backed up yet. 0 if the backup is up to date. */
   readonly ageMs: number;

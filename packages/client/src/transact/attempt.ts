@@ -26,7 +26,7 @@ import { entryOf, type Write, WriteSet } from './write-set.ts';
 /** The options of a range in a transaction. */
 export type TxRangeOptions = Pick<RangeOptions, 'limit' | 'keysOnly' | 'order' | 'pageSize'>;
 
-/** The condition that a write's option `ifRevision` sets: `key` must have been last changed at `revision`. */
+/** The `ifRevision` condition of a write. It holds if `key` was last changed at `revision`. */
 export type RevisionCondition = { readonly key: Uint8Array; readonly revision: number };
 
 /**
@@ -82,7 +82,10 @@ export class Attempt {
     if (held && !this.guards.some(({ wire }) => isDeepStrictEqual(wire, held.wire))) this.guards.push(held);
   }
 
-  /** Makes the whole commit depend on the `ifRevision` of a write to `key`. Call it before that write. */
+  /**
+   * Makes the whole commit depend on the `ifRevision` condition of a write to `key`. Call this method before buffering
+   * that write.
+   */
   requireRevision(key: Uint8Array, options: RevisionOptions | null): void {
     const revision = requiredRevision(options);
     // Add no condition for `ifRevision: 0` on a key that this attempt has already written. Normally 0 means that the
@@ -138,8 +141,8 @@ export class Attempt {
   /** Puts a value that is computed asynchronously, for example by a schema. */
   putLater(key: Uint8Array, value: () => Promise<Uint8Array>, options: Write['options']): Promise<void> {
     this.#checkRunning();
-    // `operation.put` is called only so that invalid options throw here, and its result is dropped. `value` is called
-    // now too, because the program could later change the object that `value` encodes.
+    // Call `operation.put` only to validate the options now, and discard its result. Also call `value()` now: it
+    // encodes an object that the caller could modify later.
     operation.put(key, '', options);
     const [given, bytes] = [{ ...options }, Promise.allSettled([value()])];
     return this.#writes.change(key, async (before) => {
@@ -245,8 +248,8 @@ function endedEarly(): QuorateError {
 }
 
 /**
- * Builds the buffered write for a put. With `keepLease`, the put takes its lease or TTL from `before`, the
- * transaction's earlier write to the key, if there is one.
+ * Builds the buffered write for a put. `before` is the transaction's earlier write to the same key, if any. With
+ * `keepLease`, the put inherits the lease or TTL of that write.
  */
 function toPut(
   key: Uint8Array,

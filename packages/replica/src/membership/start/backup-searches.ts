@@ -7,12 +7,15 @@ import type { BackupSource } from './own-backup.ts';
 import type { SearchFacts } from './start-facts.ts';
 
 /**
- * A failed search is retried after `retryRounds * roundMs`. `roundMs` is the pause between two rounds of asking the
- * peers.
+ * The delay before a failed search is retried, as a multiple of `roundMs`. A starting member polls its peers in rounds,
+ * and `roundMs` is the pause between two rounds.
  */
 const retryRounds = 4;
 
-/** Searches the bucket and the folder for a backup in the background, until each has answered or the start ends. */
+/**
+ * Searches the backup bucket and the backup folder for a backup while the member starts. The searches run in the
+ * background. Each search continues until it has a result or `runStart` ends.
+ */
 export class BackupSearches implements Disposable {
   readonly #clock: Clock;
   readonly #roundMs: number;

@@ -3,7 +3,10 @@ import { discardMember } from '@quorate/storage/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { toServerError } from '../to-server-error.ts';
 
-/** The id of the member that owns a data directory. Null if there is none. Rejects with a `ServerError`. */
+/**
+ * Returns the id of the member that owns a data directory, or null if the directory has no owner. Rejects with a
+ * `ServerError` on failure.
+ */
 export async function ownerOf(dataDir: string): Promise<bigint | null> {
   try {
     return (await DataDirectory.identityOf(new NodeFileSystem(), dataDir))?.memberId ?? null;
