@@ -98,7 +98,7 @@ export class Caller implements MemberLister {
     return { wire: pinned };
   }
 
-  /** Makes a call that may always be retried, preferably at the leader. */
+  /** Makes a call that is always safe to retry. The call goes to the leader if the leader is known. */
   read<Request extends object, Response extends object>(
     method: UnaryMethod<Request, Response>,
     request: Request,
@@ -114,7 +114,7 @@ export class Caller implements MemberLister {
     return (await this.read(clusterService.methods.memberList, { linearizable: true }, {})).members;
   }
 
-  /** Makes a write in the client session. */
+  /** Sends a write with an id from the client session. The cluster uses that id to recognize a retry as a duplicate. */
   write<Request extends object, Response extends object>(
     method: UnaryMethod<Request, Response>,
     request: Request,

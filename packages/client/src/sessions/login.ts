@@ -7,9 +7,9 @@ import { asProgram } from '../diagnostics/call-context.ts';
 export type UserOptions = {
   readonly name: string;
   /**
-   * The password, or a function that returns it. The function is called for each login, so the password can change while
-   * the client runs. If the function fails, or takes longer than the client's `timeoutMs`, calls retry until they time
-   * out.
+   * The password, or a function that returns it. The function is called for each login, so the password can change
+   * while the client runs. If the function fails or takes longer than the client's `timeoutMs`, the client retries each
+   * request until that request times out.
    */
   readonly password: string | (() => string | Promise<string>);
 };
@@ -26,7 +26,10 @@ export class Login implements Credentials {
    * The id of the cluster that requests are meant for, or 0n for any. `ClusterGuard` sets it from the members' answers.
    */
   clusterId = 0n;
-  /** The history id that requests are meant for: see `Credentials.historyId`. `ClusterGuard` sets it too. */
+  /**
+   * The history id that requests are meant for (see `Credentials.historyId`). Like `clusterId`, this field is set by
+   * `ClusterGuard`.
+   */
   historyId: bigint | undefined = undefined;
   readonly #user: UserOptions | null;
   readonly #clock: Clock;

@@ -2,7 +2,8 @@ import { advice, flags, setting, type Wording } from '@quorate/protocol/internal
 import { describeBackup } from './own-backup.ts';
 import type { RefusalCode, SearchFacts, StartDecision, StartFacts, StartMemory } from './start-facts.ts';
 
-// The ways in which a start refuses or waits. Each case of `decideStart` chooses how long it may wait.
+// Helpers for two decisions at a member's startup: to wait, or to refuse to start. Each case of `decideStart` chooses
+// how long the member may wait.
 
 /**
  * Returns a decision to wait, with `reason` for the log. Returns a refusal instead once the start has waited too
@@ -11,8 +12,8 @@ import type { RefusalCode, SearchFacts, StartDecision, StartFacts, StartMemory }
 export type Wait = (reason: Wording) => StartDecision;
 
 /**
- * Before a member refuses to start because a backup exists, it keeps answering its peers for this many rounds. The
- * other initial members need those answers to reach the same refusal.
+ * The number of rounds for which a member delays its `backup-exists` refusal. The member keeps answering its peers
+ * during those rounds. The other initial members need those answers in order to refuse too.
  */
 const refusalRounds = 4;
 
@@ -29,12 +30,13 @@ export function wait(reason: Wording | null, remember: Partial<StartMemory> = {}
 }
 
 /**
- * Returns the wait function for a member that might bootstrap. Such a member waits without a limit, with one exception:
+ * Returns the wait function for a member that might bootstrap. Such a member waits without a time limit, except in this
+ * case:
  *
- * 1. In the round `refusedInRound`, the member sees that all initial members are empty although a backup exists.
+ * 1. In round `refusedInRound`, the member sees that a backup exists and that no initial member has data.
  * 2. Its peers see the same, refuse to start, and stop answering.
- * 3. The member would now wait for those peers for ever. So `refusalRounds` rounds after step 1, it refuses with
- *    `backup-exists`, whatever it is waiting for by then.
+ * 3. The member would now wait for those peers for ever. To avoid that, the member refuses with `backup-exists` once
+ *    `refusalRounds` rounds have passed since step 1. It refuses regardless of its current reason for waiting.
  */
 export function waitToBootstrap(
   facts: StartFacts,
@@ -51,8 +53,9 @@ export function waitToBootstrap(
 }
 
 /**
- * Returns the wait function for a member that may neither bootstrap nor request admission, and so can only join a
- * cluster that has already added it. From round `roundsMax` on, the function refuses with `cluster-unreachable`.
+ * Returns the wait function for a member that can only join a cluster to which it was already added. Such a member is
+ * not allowed to bootstrap or to ask to be added. From round `roundsMax` on, the returned function refuses with
+ * `cluster-unreachable`.
  */
 export function waitToJoin(facts: StartFacts, remember: Partial<StartMemory> = {}): Wait {
   return (reason) => {
@@ -62,8 +65,9 @@ export function waitToJoin(facts: StartFacts, remember: Partial<StartMemory> = {
         advice`no member of the cluster answers, or too few: ${reason}; check the URLs in ${setting('initial-cluster')}, and that the members run`,
       );
     }
-    // A member with the state `new` may have found a backup of its cluster before it found a running peer. In that
-    // case `waitToBootstrap` adds the backup to the reason, or refuses with `backup-exists`.
+    // If `initial-cluster-state` is `new`, the member may have found a backup of its cluster before it found a running
+    // peer. In that case, `waitToBootstrap` mentions the backup in the reason for waiting, or refuses with
+    // `backup-exists`.
     if (backupRefusal(facts) !== null) return waitToBootstrap(facts, remember)(reason);
     return wait(advice`cannot join yet, will keep trying: ${reason}`, remember);
   };
@@ -84,9 +88,9 @@ export function backupRefusal(facts: StartFacts): Wording | null {
 }
 
 /**
- * Whether the start must still wait for this backup search. A search times out when its source has been silent, or has
- * kept failing, for `backupTimeoutMs`. A slow search that keeps getting responses does not time out, and with
- * `wait-for-backup` no search does.
+ * Whether the member must still wait for this backup search. A search times out when the backup location has been
+ * silent for `backupTimeoutMs`, or has kept failing for that long. A slow search does not time out as long as it keeps
+ * getting responses. If the option `wait-for-backup` is set, searches never time out.
  */
 export function isPending(
   { answer, failure, silentMs }: SearchFacts,
@@ -98,7 +102,8 @@ export function isPending(
 }
 
 /**
- * Whether running members that are not in `initial-cluster` have had time (`listenMs`) to connect to this process.
+ * Whether this process has listened for connections for at least `listenMs`. That wait gives running members time to
+ * connect to this process, even if they are not listed in `initial-cluster`.
  */
 export function hasListened({ listenedMs, limits }: StartFacts): boolean {
   return listenedMs >= limits.listenMs;

@@ -45,7 +45,10 @@ export type TcpPeerTransportOptions = {
   readonly logger: Logger;
   /** Returns the name of a peer, for log and error messages. */
   readonly nameOf: (id: MemberId) => string;
-  /** The members that have started at least once. Connecting peers and joining members are told this. */
+  /**
+   * Returns the members that have started at least once. This member uses the list to tell connecting peers and joining
+   * members who has already run.
+   */
   readonly startedMembers: () => readonly MemberId[];
   /** Whether this member has applied the log that it had at startup. Until then, `startedMembers` may lack members. */
   readonly hasReadLog: () => boolean;
@@ -64,7 +67,7 @@ export type TcpPeerTransportOptions = {
   readonly limits?: TransportLimits;
 };
 
-/** The connection with a peer, and the traffic since this member started. */
+/** The state of the connection to a peer, and the total traffic with that peer since this member started. */
 export type PeerConnection = Traffic &
   Peer &
   Pick<PeerChannel, 'name' | 'isConnected' | 'roundTrips' | 'sendFailures'> & {
@@ -93,10 +96,11 @@ export class TcpPeerTransport implements PeerTransport {
   /** For each peer, the total traffic of its inbound connections that have been closed. */
   readonly #pastInbound = new Map<MemberId, Traffic>();
   /**
-   * The peers that are believed to run. A new connection in either direction adds a peer, and `#peerClosed` removes it.
+   * The peers that are believed to be running. A peer is added when an inbound or outbound connection is established.
+   * `#peerClosed` removes the peer.
    */
   readonly #running = new Set<MemberId>();
-  /** Peers that a pending microtask will report as unreachable, each of them once. */
+  /** The peers that a pending microtask will report as unreachable. The set ensures one report per peer. */
   readonly #unreachable = new Set<MemberId>();
   readonly #refusals: RefusalLog;
   readonly #calls: PeerCalls;
@@ -243,8 +247,8 @@ export class TcpPeerTransport implements PeerTransport {
       established: (from) => this.#welcome(from, connection),
       refused: (refusal, explanation) => {
         this.#forget(connection);
-        // Both refusals can mean that the peer's URL changed while this member was offline, so ask the peers for the
-        // latest configuration.
+        // The two refusals below can mean that the caller's URL changed while this member was offline. So ask the peers
+        // for the latest configuration.
         if (refusal === 'foreign-certificate' || refusal === 'unconfirmed') void this.#findMembers();
         this.#refusals.add(connection.remote, explanation);
       },
@@ -328,13 +332,16 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Asks the peers that this member's log lists for their latest configuration. Connects to any members that the
-   * answers show to be new or to have moved, and those members then connect back. Resolves with whether this member's
-   * configuration may be outdated:
+   * Requests the latest configuration from each peer in this member's log. If the answers show that a member is new or
+   * has moved, connects to that member, which then connects back.
    *
-   * - False if the peers were asked, and none has reported a newer configuration.
-   * - True if a peer has reported a newer configuration, if the peers were not asked because an earlier call is still
-   *   asking them or has just done so (`#isFindingMembers`), or if the transport is closed.
+   * Resolves with whether this member's configuration may be outdated. The result is false if the peers were asked and
+   * none reported a newer configuration. The result is true in these cases:
+   *
+   * - A peer reported a newer configuration.
+   * - The peers were not asked, because an earlier call is still asking them or has just finished (see
+   *   `#isFindingMembers`).
+   * - The transport is closed.
    */
   async #findMembers(): Promise<boolean> {
     if (this.#isFindingMembers || this.#closed) return true;
@@ -380,13 +387,13 @@ export class TcpPeerTransport implements PeerTransport {
 
   /**
    * Decides whether to accept a connection whose caller claims to be the peer `from`. Resolves with the refusal, or
-   * with null to accept.
+   * with null to accept. `greeting` is the random number in the caller's Hello.
    *
-   * 1. Asks that peer, at its known URLs, whether it has sent this `greeting`, the random number in the caller's Hello.
-   *    Refuses unless the peer says yes.
-   * 2. If the peer already has an inbound connection, probes that one. If it still answers, two processes are running
-   *    as the same member, and the new connection is refused. If it is dead, as after the loss of the peer's host, the
-   *    new connection may replace it.
+   * 1. Contacts the peer at its known URLs, and asks whether the peer sent `greeting`. Refuses unless the peer says
+   *    yes.
+   * 2. If there is already an inbound connection from the peer, probes that old connection. An answer means that two
+   *    processes are running as the same member, so the new connection is refused. Without an answer, the old
+   *    connection is dead, for example because the peer's host was lost. The new connection may then replace it.
    */
   async #admit(
     from: MemberId,
@@ -457,8 +464,8 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Reports that a peer's process has ended. Both connections with that peer close then, inbound and outbound, but only
-   * the one that closes first causes a report.
+   * Reports that a peer's process has ended. When a process ends, both the inbound and the outbound connection close.
+   * Only the first of the two to close causes a report.
    */
   #peerClosed(peer: MemberId): void {
     if (this.#running.delete(peer)) this.#options.events.closed(peer);
