@@ -18,8 +18,8 @@ export function handOutEntries(step: Step): void {
     return;
   }
   if (step.pending.entriesToApply !== null) {
-    // This step has already handed out entries that were read from storage. The next ones follow when those are
-    // applied.
+    // This step has already handed out a batch of entries, which came from a storage read. The next batch is handed out
+    // once that batch has been applied.
     return;
   }
   const maxEntries = options.applyMaxEntries - applying.entries;

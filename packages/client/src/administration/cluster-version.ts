@@ -14,16 +14,21 @@ export type ClusterVersion = {
   /** All members, including learners, sorted by name. */
   readonly members: readonly MemberVersion[];
   /**
-   * The delay between the upgrade of the last member and the automatic rise of the version, as configured on the member
-   * that answered.
+   * How long the cluster waits after the last member has been upgraded, before it raises the cluster version
+   * automatically. This is the setting of the member that answered the request.
    */
   readonly delayMs: number;
-  /** Whether the cluster accepts one-round-trip writes, which belong to the replication mode `nilext`. */
+  /**
+   * Whether the replication mode `nilext` is on. In that mode, the cluster accepts writes that complete in one round
+   * trip.
+   */
   readonly isNilext: boolean;
   /**
-   * The revision at which the cluster version was raised from 4 to a later version. Absent if that has not happened. At
-   * version 4, the lease behind a TTL ends when its last key is deleted, so the TTLs of keys that were deleted before
-   * this revision are unknown.
+   * The revision at which the cluster version was raised from 4 to a later version. Absent if that has not happened.
+   *
+   * Writing a key with a TTL attaches the key to an automatically created lease. At version 4, the cluster discards
+   * such a lease as soon as the lease's last key is deleted. So the cluster may no longer know the TTL of a key that
+   * was deleted before this revision.
    */
   readonly version4EndRevision?: number;
 };

@@ -72,8 +72,8 @@ export class Sender implements LegSender {
   }
 
   /**
-   * Makes one attempt. Before sending, waits for earlier writes to the call's keys and connects, if either is
-   * necessary.
+   * Makes one attempt of a call. If the call must follow earlier writes to its keys, the attempt first waits for those
+   * writes. If the endpoint is not connected, the attempt connects before sending.
    */
   async attempt(call: PreparedCall, route: Route, tried = noRoutes): Promise<EndedAttempt> {
     const { order } = this;
@@ -82,9 +82,9 @@ export class Sender implements LegSender {
       const { ticket } = call;
       const earlier = order.routeToFollow(ticket);
       const followed = this.endpoints.routes.find((each) => each === earlier) ?? route;
-      // If this write uses the same endpoint as the earlier write to its keys, it may not have to wait for that write.
-      // But use that endpoint only if this call has not tried it yet. A call backs off only after it has tried all
-      // endpoints, so a call that kept returning to one endpoint would retry without any pause.
+      // Prefer the endpoint that got the earlier write to the same keys. There, this write can sometimes go out without
+      // waiting for the earlier one. But skip that endpoint if this call has already tried it. A call backs off only
+      // after it has tried all endpoints, so a call that kept returning to one endpoint would retry without any pause.
       if (!tried.has(followed) && call.maySend(order, followed)) {
         route = followed;
       } else {
@@ -163,9 +163,10 @@ export class Sender implements LegSender {
   #ask(request: Sendable, route: Route): Promise<UnaryResult> {
     const nowMs = this.settings.clock.nowMs();
     this.discovery.refreshIfDue(nowMs);
-    // An attempt normally gets only a share of the call's remaining time, so that the call can fail over. Under heavy
-    // write load, a write's attempt gets all the remaining time. A slow write is then probably just queued, and failing
-    // over would only add a duplicate to the log. The hedger still detects a hung member.
+    // An attempt's timeout is normally only a share of the call's remaining time, which leaves time to fail over. Under
+    // heavy write load, an attempt to write gets all the remaining time instead, provided that hedging is on. A slow
+    // write is then probably just queued, and failing over would only add a duplicate to the log. The hedger still
+    // detects a hung member.
     const staysHere = this.window.isBusy && this.hedger !== null && request.kind !== 'read';
     return route.connection.unary(
       request.attempt(nowMs, staysHere ? 1 : this.endpoints.routes.length, this.order),

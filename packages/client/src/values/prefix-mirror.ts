@@ -118,8 +118,8 @@ export class PrefixMirror<Value> {
         const message = `the live value did not reach revision ${revision} within ${timeoutMs} ms; it is at revision ${this.mirror.revision}`;
         throw new QuorateError('deadline-exceeded', message, { cause: this.mirror.outage ?? undefined });
       }
-      // Request a progress notification. The awaited revision may have changed no watched key, and then the watch gets
-      // no event for that revision.
+      // Request a progress notification. The write at the awaited revision may not have touched any watched key. In
+      // that case, the watch gets no event for that revision.
       if (nowMs >= this.#nextProgressMs) this.#requestProgress();
       using link = new LinkedSignal(this.#call.signal, options.signal);
       this.#waiters.set(link, revision);
@@ -140,7 +140,7 @@ export class PrefixMirror<Value> {
   #wakeUpTo(revision: number): void {
     let isAwaited = false;
     for (const [link, wanted] of this.#waiters) {
-      // Pass a reason, or each abort would construct an error with a stack trace.
+      // Pass null as the abort reason. Without a reason, each `abort` would construct an error with a stack trace.
       if (wanted <= revision) link.abort(null);
       else isAwaited = true;
     }
@@ -248,9 +248,9 @@ export class PrefixMirror<Value> {
   }
 
   /**
-   * Checks whether a quiet watch is merely idle, by reading the store's revision. If the mirror is at that revision,
-   * nothing has changed, and the silence is no outage. Requesting a progress notification is not always enough: a
-   * member sends none to a watch whose start revision is beyond the member's latest revision.
+   * Reads the store's revision, to find out why the watch has been silent. If the mirror is already at that revision,
+   * nothing has changed, so the silence does not count as an outage. Requesting a progress notification is not always
+   * enough: a member does not send one if the watch's start revision is higher than the member's latest revision.
    */
   async #compareRevision(timeoutMs: number): Promise<void> {
     const { key } = toWireRange(this.#source.range);

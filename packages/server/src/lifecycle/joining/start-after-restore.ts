@@ -17,10 +17,10 @@ type Options = Omit<BootstrapOrJoinOptions, 'configuration'> & {
  * Like `bootstrapOrJoin`, for a data directory in which a restore did not finish. The caller must have locked the
  * directory.
  *
- * The member may join a running cluster, because that cluster has the data. It may bootstrap an empty cluster only with
- * `start-empty`. Without that option, this function rejects with `backup-exists` instead of bootstrapping. If a program
- * reacts to `backup-exists` by restoring its backup, it thereby repeats the unfinished restore. The files of the
- * unfinished restore are deleted only if the member starts.
+ * The member may join a running cluster, because that cluster has the data. The member may bootstrap an empty cluster
+ * only with the option `start-empty`. Without that option, this function rejects with `backup-exists` instead of
+ * bootstrapping. An application that handles `backup-exists` by restoring its backup will then redo the restore. The
+ * files of the unfinished restore are deleted only if the member starts.
  */
 export async function startAfterUnfinishedRestore(options: Options): Promise<Joined | null> {
   const { configuration, fileSystem, logger } = options;
@@ -36,7 +36,7 @@ export async function startAfterUnfinishedRestore(options: Options): Promise<Joi
   return joined;
 }
 
-/** Whether a listed peer runs in a cluster, or is loading a restored state. */
+/** Whether any other member in `initialCluster` already runs in a cluster, or is still loading its restored data. */
 async function findsCluster(options: Options): Promise<boolean> {
   const { name, initialCluster } = options.configuration;
   const others = initialCluster.filter((member) => member.name !== name);
