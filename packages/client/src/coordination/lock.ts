@@ -30,8 +30,8 @@ export async function tryLock(
 
 /**
  * A lock that this process holds. No other process holds the lock while `key` exists. But a process that was paused may
- * not know yet that it has lost the lock. So pass `fencingToken` to the resource that the lock protects, or `held` to
- * writes. See docs/guides/locks.md.
+ * not know yet that it has lost the lock. So pass `fencingToken` to the resource that the lock protects. For writes to
+ * the cluster, pass `held` as an option instead. See docs/guides/locks.md.
  */
 export class Lock implements AsyncDisposable {
   readonly #ownership: Ownership;
@@ -47,12 +47,16 @@ export class Lock implements AsyncDisposable {
     return this.#ownership.key;
   }
 
-  /** A number that increases with each owner. A resource that has seen a higher token must reject this owner's requests. */
+  /**
+   * A number that increases with each owner. A resource that has seen a higher token must reject this owner's requests.
+   */
   get fencingToken(): number {
     return this.#ownership.fencingToken;
   }
 
-  /** A condition that is true while the lock is held. Pass it to a write as the option `held`, or to `transaction().if`. */
+  /**
+   * A condition that is true while the lock is held. Pass it to a write as the option `held`, or to `transaction().if`.
+   */
   get held(): Comparison {
     return this.#ownership.held;
   }

@@ -89,8 +89,8 @@ export function hasBegun({ ids }: StartFacts, running: readonly Running[]): bool
 }
 
 /**
- * Returns the reason to wait for a process that may join a cluster but not bootstrap one. Used while none of the
- * process's peers runs a cluster.
+ * Returns the message that explains why this process is waiting: none of its peers runs a cluster yet. Used when the
+ * process is allowed to join a cluster, but not to bootstrap one.
  */
 export function noClusterYet(facts: StartFacts): Wording {
   const states = answersOfOthers(facts).map((each) => whyInconclusive(each) ?? `${each.url} has no data`);
@@ -98,12 +98,13 @@ export function noClusterYet(facts: StartFacts): Wording {
 }
 
 /**
- * Decides whether to raise an alarm when a running cluster finds a backup that is not of its own timeline, that is, not
- * of the data written since its bootstrap. The alarm stops the cluster, so it is raised only if all of these hold:
+ * Decides whether to raise an alarm when a running cluster finds a backup from another timeline. The cluster's own
+ * timeline is the data written since its bootstrap. The alarm stops the cluster, so it is raised only if all of these
+ * hold:
  *
  * - The backup was written before the bootstrap, and would have prevented the bootstrap had it been found then.
- * - The search before the bootstrap could have missed the backup: the bucket had not answered, or the backup is in a
- *   folder, which looks empty while it is not mounted.
+ * - The search before the bootstrap could have missed the backup. Either the bucket had not answered, or the backup is
+ *   in a folder. (A folder looks empty while its volume is not mounted.)
  * - The `BootstrapNote` allows the alarm (`raisesAlarm`).
  * - The cluster can tell its own backups from others (`marksOwnBackups`).
  *
@@ -142,8 +143,9 @@ function obstacleToBootstrap(asked: Asked, clusterId: bigint): Wording | null {
 }
 
 /**
- * A peer's answer is conclusive if it shows which members have run. Returns the reason why `asked` is not conclusive,
- * or null if it is conclusive.
+ * Returns the reason why a peer's answer is inconclusive, or null if the answer is conclusive. A conclusive answer
+ * shows which members have ever run. An answer is inconclusive if the request failed, or if the peer has not read all
+ * of its stored data.
  */
 function whyInconclusive(asked: Asked): Wording | null {
   if ('problem' in asked) return problemOf(asked);
