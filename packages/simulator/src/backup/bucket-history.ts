@@ -16,7 +16,7 @@ export class Holdings {
   readonly spans: readonly Span[];
   /** The newest revision that can be restored. */
   readonly newest: number;
-  /** Whether an object has later entries than any that can be restored. */
+  /** Whether an object that cannot be restored is later than all that can, by its entries or by its timestamp. */
   readonly isEndStranded: boolean;
   readonly #objects: readonly BackupObject[];
 
@@ -24,7 +24,15 @@ export class Holdings {
     this.#objects = objectsIn(names);
     this.spans = spansAmong(this.#objects);
     this.newest = Math.max(0, ...this.spans.map(({ end }) => end.revision));
-    this.isEndStranded = this.#objects.some(({ index }) => this.spans.every(({ end }) => index > end.index));
+    this.isEndStranded = this.#objects.some(
+      (object) => this.spans.every(({ end }) => object.index > end.index) || this.#seemsLatest(object),
+    );
+  }
+
+  /** Whether the object's chain has no snapshot, and a clock that went back has dated all restorable later entries before it. */
+  #seemsLatest({ chain, index, wallMs }: BackupObject): boolean {
+    const marks = this.spans.flatMap(({ snapshots, segments }) => [...snapshots, ...segments]);
+    return marks.every((mark) => mark.chain !== chain && (mark.index < index || mark.wallMs < wallMs));
   }
 
   /** Whether one span has both revisions. */
