@@ -74,6 +74,29 @@ test('conditional writes keep the order of their calls, also behind a slow schem
     assert.equal(await view.get('a'), 11);
   }));
 
+test('the trial runs of a slow schema overlap only while a later write of the key waits', (t) =>
+  withTestCluster(options, async ({ client }) => {
+    let nowMs = 0;
+    t.mock.method(performance, 'now', () => nowMs);
+    const runningMaxOf = async (write) => {
+      let [running, runningMax] = [0, 0];
+      const validate = async (given) => {
+        if (running === 0) nowMs += 300;
+        runningMax = Math.max(runningMax, (running += 1));
+        await Promise.resolve();
+        running -= 1;
+        return { value: { role: 'user', ...given } };
+      };
+      await write(client.values('', { '~standard': { version: 1, validate } }));
+      return runningMax;
+    };
+    const update = (view) => view.update('a', () => ({}));
+    assert.equal(await runningMaxOf((view) => view.put('a', {})), 1);
+    assert.equal(await runningMaxOf((view) => view.update('b', () => ({}))), 1);
+    assert.equal(await runningMaxOf((view) => Promise.all([view.put('a', {}), view.delete('a')])), 4);
+    assert.equal(await runningMaxOf((view) => Promise.all([update(view), update(view)])), 4);
+  }));
+
 test('an update with a TTL replaces that of the key, and one without keeps it', () =>
   withTestCluster(options, async ({ client }) => {
     const view = client.values<number>('');

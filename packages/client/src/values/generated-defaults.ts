@@ -26,13 +26,15 @@ type Write = {
   readonly first: Run;
   readonly trial: Trial;
   readonly isAsync: boolean;
+  /** Whether another write is waiting for this one. */
+  readonly isAwaited: () => boolean;
 };
 
 /** A random choice between two values looks constant in this many runs once in a million times. */
 const runsMax = 20;
 /**
- * Each run repeats the schema's lookups, and their backend may refuse many requests at once. So the runs follow each other for this long.
- * After that, `concurrentMax` of them start together, because later writes of the key wait for this one, and could time out.
+ * Each run repeats the schema's lookups, and their backend may refuse many requests at once. So the runs follow each other.
+ * Only if they have taken this long while another write is waiting, which could time out, do `concurrentMax` of them start together.
  */
 const serialMaxMs = 1000;
 const concurrentMax = 4;
@@ -57,8 +59,8 @@ const knownOf = new WeakMap<object, Known>();
  * Adds the defaults to an input that a read would generate anew, such as an id or a time. If one of them does not read back as itself,
  * the caller refuses the write. Constant defaults stay out, because programs rely on a later schema to change them.
  */
-export async function completeDefaults(schema: object, write: Write): Promise<Completion> {
-  const { given, first } = write;
+export async function completeDefaults(schema: object, own: Write): Promise<Completion> {
+  const { given, first } = own;
   const known = knownOf.get(schema) ?? {
     constant: new Set(),
     generated: new Set(),
@@ -66,6 +68,7 @@ export async function completeDefaults(schema: object, write: Write): Promise<Co
     shared: new SharedClassifications(derivedMin),
   };
   knownOf.set(schema, known);
+  const write = { ...own, isAwaited: () => own.isAwaited() || known.shared.isAwaited };
   const filled = differences(given, first.output).filter(
     (path) =>
       path.length > 0 &&
@@ -328,10 +331,10 @@ function labelOf(tree: unknown, path: Path): string {
 
 /**
  * The fields that are seen to differ from the first run, when the schema runs on the same input again. With `later`, the last run is
- * a millisecond later. The runs follow each other, unless an asynchronous schema is slow: see `serialMaxMs`.
+ * a millisecond later. The runs follow each other, unless a slow schema delays another write: see `serialMaxMs`.
  */
 async function varying(
-  { given, first, trial, isAsync }: Write,
+  { given, first, trial, isAsync, isAwaited }: Write,
   paths: readonly Path[],
   later = true,
 ): Promise<Classification> {
@@ -351,8 +354,8 @@ async function varying(
   const isOpen = (): boolean => isConclusive && runs < runsMax && found.size < paths.length;
   const serialUntilMs = performance.now() + serialMaxMs;
   while (isOpen()) {
-    const isSlow = isAsync && performance.now() > serialUntilMs;
-    await Promise.all(Array.from({ length: isSlow ? Math.min(concurrentMax, runsMax - runs) : 1 }, run));
+    const isUrgent = isAsync && performance.now() > serialUntilMs && isAwaited();
+    await Promise.all(Array.from({ length: isUrgent ? Math.min(concurrentMax, runsMax - runs) : 1 }, run));
   }
   return { generated: [...found], isConclusive };
 }

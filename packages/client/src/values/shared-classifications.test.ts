@@ -23,7 +23,8 @@ function schemaWith(
   };
   const schema: StandardSchema<Fields> = { '~standard': { version: 1, validate } };
   const codec = new JsonCodec(schema);
-  const stored = async (given: Fields): Promise<Fields> => JSON.parse((await codec.encode('k', given)).text);
+  const stored = async (given: Fields, isAwaited = false): Promise<Fields> =>
+    JSON.parse((await codec.encode('k', given, undefined, () => isAwaited)).text);
   return { counts, stored };
 }
 
@@ -54,14 +55,15 @@ for (const [kind, [defaults, storedNames, runsMax]] of Object.entries(kinds)) {
   });
 }
 
-for (const [lookupMs, expected] of [
-  [40, { runningMax: 1, rounds: 24 }],
-  [300, { runningMax: 4, rounds: 12 }],
+for (const [lookupMs, isAwaited, expected] of [
+  [40, true, { runningMax: 1, rounds: 24 }],
+  [300, false, { runningMax: 1, rounds: 24 }],
+  [300, true, { runningMax: 4, rounds: 12 }],
 ] as const) {
-  test(`with a lookup of ${lookupMs} ms, one write makes at most ${expected.runningMax} at once`, async (t) => {
+  test(`with a lookup of ${lookupMs} ms, a write that ${isAwaited ? 'delays another' : 'is alone'} makes at most ${expected.runningMax} at once`, async (t) => {
     const { counts, stored } = schemaWith(({ role = 'user' }) => ({ role }));
     t.mock.method(performance, 'now', () => counts.rounds * lookupMs);
-    await stored({});
+    await stored({}, isAwaited);
     assert.deepEqual(counts, { runs: 24, running: 0, ...expected });
   });
 }

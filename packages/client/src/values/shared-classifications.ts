@@ -37,10 +37,16 @@ export class SharedClassifications {
   readonly #results = new Map<string, Result>();
   readonly #running = new Set<{ readonly groups: ReadonlySet<unknown>; readonly ended: Promise<unknown> }>();
   readonly #groupMax: number;
+  #waitingWrites = 0;
 
   /** `groupMax` is the number of classifications in one group that run at once before further ones wait. */
   constructor(groupMax: number) {
     this.#groupMax = groupMax;
+  }
+
+  /** Whether a write is waiting for the trial runs of another one. */
+  get isAwaited(): boolean {
+    return this.#waitingWrites > 0;
   }
 
   /** Resolves to the paths of the request whose defaults are generated. */
@@ -58,7 +64,10 @@ export class SharedClassifications {
       );
       if (shared.length === 0 && ahead.length === 0) break;
       const timeoutMs = waitBaseMs + waitRunsMax * request.runMs;
+      this.#waitingWrites += 1;
+      // Neither a result nor the end of a classification rejects.
       await waitAtMost(timeoutMs, Promise.all([...shared.map(({ result }) => result), ...ahead]));
+      this.#waitingWrites -= 1;
       for (const { path, key, result } of shared) {
         // A result that has settled wins the race.
         const isGenerated = await Promise.race([result, Promise.resolve(undefined)]);
