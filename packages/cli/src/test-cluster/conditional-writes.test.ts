@@ -175,6 +175,27 @@ test('a transaction with a stale ifRevision writes nothing, and does not run aga
     assert.deepEqual([runs, (await client.get('a'))?.text(), await client.get('b')], [1, 'theirs', null]);
   }));
 
+test('a stale ifRevision beside a busy key is reported when it is repeated, or at the last attempt', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client: other } = cluster.startProcess('other');
+    const { revision } = await other.put('a', '1');
+    await other.put('a', '2');
+    for (const [ifRevision, expectedRuns] of [
+      [revision, 2],
+      [0, 4],
+    ]) {
+      let runs = 0;
+      const work = async (tx) => {
+        runs += 1;
+        await tx.increment('busy');
+        await other.increment('busy');
+        tx.put('a', 'mine', { ifRevision });
+      };
+      await assert.rejects(cluster.client.transact(work, { attemptsMax: 4 }), { ...conflict, key: 'a' });
+      assert.equal(runs, expectedRuns);
+    }
+  }));
+
 test('an update does not call its function again after its ifRevision has become stale', () =>
   withTestCluster(options, async (cluster) => {
     const { client: other } = cluster.startProcess('other');
