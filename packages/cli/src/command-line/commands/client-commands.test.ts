@@ -269,6 +269,17 @@ test('status does not call members without client URLs unreachable, and believes
   assert.equal(code, 0);
 });
 
+test('status believes the only member with a client URL that another one leads', async (context) => {
+  const { cluster, quorate } = await start(context, 3);
+  const members = cluster
+    .member(0)
+    .members.map((each, at) => (at === 1 ? each : { ...each, clientUrls: [] }));
+  for (const member of cluster.members) member.members = members;
+  const { code, stdout } = await quorate(['status', '--endpoints', cluster.endpoints.slice(1, 2).join()]);
+  assert.match(stdout, /^member-1 +1 +leader, not asked$/m);
+  assert.equal(code, 0);
+});
+
 test('status calls an initial member unreachable if it has never started and the others have client URLs', async (context) => {
   const { cluster, quorate } = await start(context, 3);
   const members = cluster

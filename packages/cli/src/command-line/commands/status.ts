@@ -57,10 +57,10 @@ export function addStatus(program: Command, cli: Invocation): void {
       severity === 'ok' ? [] : text,
     );
     const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
-    // Embedded members need no client URL. Among servers, a member without one has never started.
-    const needsNoUrls = members.some(
-      ({ member, status }) => status !== null && member.clientUrls.length === 0,
-    );
+    // Embedded members need no client URL. Among servers, a member without one has never started, and so neither answers nor leads.
+    const hasRun = ({ member, status }: SurveyedMember<unknown>): boolean =>
+      status !== null || members.some((other) => other.status?.leader === member.id);
+    const needsNoUrls = members.some((each) => each.member.clientUrls.length === 0 && hasRun(each));
     const reports = members.map((member) => toReport(member, needsNoUrls));
     const urls = members.flatMap(({ endpoint }, at) =>
       reports[at]?.release === null ? [] : (endpoint ?? []),
