@@ -84,7 +84,7 @@ test('without members, the ids of the leases of locks ascend, so that waiters so
   assert.equal(leases.length, 10);
   assert.deepEqual(
     leases,
-    leases.toSorted((one, other) => Number(one - other)),
+    leases.toSorted((one, other) => (one < other ? -1 : 1)),
   );
 });
 

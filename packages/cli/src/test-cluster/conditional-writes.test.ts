@@ -288,9 +288,7 @@ test('conditional puts with a TTL need no second request while their values have
     const orderOf = async (key: string, sizes: number[]) => {
       const order: number[] = [];
       const puts = sizes.map((size, n) => client.put(`${key}${n}`, 'x'.repeat(size), given));
-      const later = client
-        .delete(`${key}${sizes.length - 1}`, { ifRevision: 1 })
-        .catch((error) => error.code);
+      const later = assert.rejects(client.delete(`${key}${sizes.length - 1}`, { ifRevision: 1 }), conflict);
       await Promise.all([...puts, later].map((call, n) => call.then(() => order.push(n))));
       return order;
     };

@@ -17,7 +17,7 @@ function transfersOf(plan) {
   return {
     transfers,
     request: async (type) => events.asked(toMemberId(2n), { type }),
-    async wait(seconds) {
+    wait: async (seconds) => {
       let isOver = false;
       kernel.schedule(seconds * 1_000_000, () => (isOver = true));
       await kernel.run(Number.MAX_SAFE_INTEGER, () => isOver);
