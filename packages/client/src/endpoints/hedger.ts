@@ -130,9 +130,9 @@ export class Hedger {
     if (start.hasSubscribers) traceEndpoint(race.request, route);
     race.resolve(new Delivery(route, token, result, hasOpenCopy));
     if (!isAnswer) return;
-    // If this copy was answered before an earlier copy on the same connection, hedging has helped. In that case, refund
-    // the hedging budget. The refund matters behind a proxy that has no health checks. Such a proxy keeps sending calls
-    // to a hung member, and copying all those calls would otherwise use up the budget.
+    // A proxy without health checks keeps sending some calls to a hung member, and hedging all of them would use up the
+    // budget. So refund the budget when hedging got past such a member: this copy has been answered, while an older
+    // copy on the same connection is still in flight.
     for (const other of race.legs)
       if (other.route === route && other.sentTick < sentTick) this.#limits.refund();
     for (const { overdueTick, route: beaten } of race.legs) {

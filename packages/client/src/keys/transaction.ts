@@ -84,9 +84,10 @@ export class Transaction {
    * With the option `held`:
    *
    * - If the lock or the leadership is lost, neither `then` nor `else` runs, and the call rejects with `not-owner`.
-   * - A transaction that also has conditions can have only 127 conditions, and 127 operations in each list.
-   * - If the same `held` was also passed to `if`, the option is ignored. A lost lock or leadership then runs `else`,
-   *   like any false condition.
+   * - A transaction that writes, and has conditions or `else` operations, is nested in one that checks `held`. This
+   *   lowers its limits from 128 to 127 conditions, and to 127 operations in each list.
+   * - If you also pass the same `held` to `if`, the option is ignored, and `held` is an ordinary condition. If the lock
+   *   or the leadership is lost, the transaction runs `else`.
    */
   async commit(options: WriteOptions = {}): Promise<TransactionResult> {
     writeOptions.check('commit', options, arguments[1]);

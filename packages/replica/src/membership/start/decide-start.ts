@@ -29,7 +29,7 @@ import type {
 //   a leader that lacks an entry which the member had acknowledged.
 //
 // The rules depend on the option `initial-cluster-state`, which is `auto`, `existing` or `new`. A member with a cluster
-// secret always follows the rules for `auto`, whatever the option says (see `effectiveState`).
+// secret follows the rules for `auto` (see `effectiveState`), except that it never bootstraps if the option is `existing`.
 //
 // A wiped member has an empty directory, so only its peers can distinguish it from a new member. If the peers know that
 // the member has run, the outcome depends on the option:
