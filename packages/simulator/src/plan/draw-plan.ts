@@ -102,7 +102,7 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
     drawn.progress !== undefined,
     isBalanced,
   );
-  return withFeatures({ ...drawn, balancer }, chosen, faults?.length !== 0);
+  return withFeatures({ ...drawn, balancer, waitsForTransfers: true }, chosen, faults?.length !== 0);
 }
 
 function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
@@ -139,7 +139,6 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
     limits: drawLimits(seededRandom(seed, 'plan.limits')),
     compaction: drawCompaction(seededRandom(seed, 'plan.compaction')),
     transfer: drawTransfer(seededRandom(seed, 'plan.transfer'), workload.valueBytes),
-    waitsForTransfers: true,
     quotaBytes: drawQuota(seededRandom(seed, 'plan.quota'), workload, shape.engine, jobs),
     retention: drawRetention(seededRandom(seed, 'plan.retention')),
     tickMs: drawn.tickMs,

@@ -55,6 +55,7 @@ const slowCluster = {
   },
   compaction: { entries: 100_000, bytes: 100_000_000, tailEntries: 5000, tailBytes: 10_000_000 },
   transfer: defaultTransferLimits,
+  waitsForTransfers: false,
   segmentMaxBytes: 1_048_576,
   logCacheMaxBytes: 8_388_608,
   corruptionCheckIntervalMs: 600_000,

@@ -16,8 +16,7 @@ function overload(name: string, target: OverloadShape['target'], isVersion4: boo
     name,
     plan: (seed) => {
       const mode = modeOf(seed);
-      const quiet = { ...drawPlan(seed, quietChoices), waitsForTransfers: false };
-      return withOverload(quiet, { ...long, target, isVersion4, mode });
+      return withOverload(drawPlan(seed, quietChoices), { ...long, target, isVersion4, mode });
     },
     signs: [/succeeded\/refused\/late: .* \d+\/[1-9]\d+\//],
   };
