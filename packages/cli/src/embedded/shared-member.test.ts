@@ -1,7 +1,7 @@
 /** `shared`, with several calls of `openMember` in one process. tests/system/ has the tests with processes that are killed and paused. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -127,7 +127,8 @@ test('if the directory is deleted, the member fails for all, and nobody starts a
   const { open, dataDir } = await setUp(context);
   const members = [await open(), await open()];
   await members[1].client.put('key', 'value', patient);
-  await rm(dataDir, { recursive: true });
+  // Synchronous, because the member in this process could otherwise create a file in the half-deleted directory.
+  rmSync(dataDir, { recursive: true, maxRetries: 10 });
   for (const { failed, client } of members) {
     assert.match((await failed).message, /was deleted, moved, replaced or unmounted/);
     await assert.rejects(client.get('key', patient), {
