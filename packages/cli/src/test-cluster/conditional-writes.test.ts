@@ -370,3 +370,18 @@ test('a transaction that chooses a new key from its reads runs again, although i
       assert.equal((await cluster.client.get(`${prefix}order/1`))?.version, 1);
     }
   }));
+
+test('a transaction without room for its ifRevision runs again if it took that from an outdated read', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client: other } = cluster.startProcess('other');
+    const publish = async () => other.put('pointer', String((await other.put('a', 'theirs')).revision));
+    await publish();
+    let runs = 0;
+    await cluster.client.transact(async (tx) => {
+      await Promise.all(Array.from({ length: 127 }, (_, n) => tx.get(`other/${n}`)));
+      const ifRevision = Number((await tx.get('pointer'))?.text());
+      if ((runs += 1) === 1) await publish();
+      tx.put('a', 'mine', { ifRevision });
+    });
+    assert.deepEqual([runs, (await other.get('a'))?.text()], [2, 'mine']);
+  }));
