@@ -16,7 +16,7 @@ export class Holdings {
   readonly spans: readonly Span[];
   /** The newest revision that can be restored. */
   readonly newest: number;
-  /** Whether an object that cannot be restored is later than all that can, by its entries or by its timestamp. */
+  /** Whether an object has later entries than any that can be restored. */
   readonly isEndStranded: boolean;
   readonly #objects: readonly BackupObject[];
 
@@ -24,9 +24,14 @@ export class Holdings {
     this.#objects = objectsIn(names);
     this.spans = spansAmong(this.#objects);
     this.newest = Math.max(0, ...this.spans.map(({ end }) => end.revision));
-    this.isEndStranded = this.#objects.some(
-      (object) => this.spans.every(({ end }) => object.index > end.index) || this.#seemsLatest(object),
-    );
+    this.isEndStranded = this.#objects.some(({ index }) => this.spans.every(({ end }) => index > end.index));
+  }
+
+  /** Whether this is the refusal for a chain without a snapshot that seems to be the latest. It must offer the newest state. */
+  explainsRefusal({ code, message }: { readonly code: string; readonly message: string }): boolean {
+    const lastIndex = Math.max(...this.spans.map(({ end }) => end.index));
+    const offersNewest = new RegExp(`lacks a snapshot.*--index ${lastIndex}\\b`).test(message);
+    return code === 'missing' && offersNewest && this.#objects.some((object) => this.#seemsLatest(object));
   }
 
   /** Whether the object's chain has no snapshot, and a clock that went back has dated all restorable later entries before it. */

@@ -96,6 +96,11 @@ function breachOfContract(
       const isCutOff = held.isEndStranded && held.spans.some(({ end }) => end.index === passed.at(-1));
       if (code === 'ambiguous' && held.hasRivalsAt(timeMs)) return null;
       if (code === 'missing' && isCutOff) return null;
+      if (
+        held.spans.every(({ end }) => typeof only === 'number' && end.index <= only) &&
+        held.explainsRefusal(outcome.error)
+      )
+        return null;
       if ((code === 'moment' || code === 'missing') && typeof only !== 'number' && listsAll) return null;
     }
     const answer =
@@ -150,12 +155,8 @@ function wrongVerdict(
 }
 
 /** All objects are sound and of one timeline. So a state may only be absent, at the start or the end, or its time unknown. */
-function isJustified(
-  drill: Drill,
-  target: Target | null,
-  { code }: BackupError,
-  trueTimes: TrueTimes,
-): boolean {
+function isJustified(drill: Drill, target: Target | null, error: BackupError, trueTimes: TrueTimes): boolean {
+  const { code } = error;
   if (code === 'ambiguous') {
     const dateMs = target?.kind === 'time' ? target.wallMs : Infinity;
     return [drill.before, drill.after].some((held) => held.hasRivalsAt(dateMs));
@@ -165,7 +166,7 @@ function isJustified(
     if (held.spans.length === 0) return true;
     if (target === null || target.kind === 'index') return false;
     if (target.kind === 'revision') return !held.has(target.revision, target.revision);
-    if (target.kind === 'newest') return held.isEndStranded;
+    if (target.kind === 'newest') return held.isEndStranded || held.explainsRefusal(error);
     const { first, last } = trueTimes.around(target.wallMs);
     if (last > held.newest && held.isEndStranded) return true;
     const isHeld = held.has(Math.min(first - 1, held.newest), Math.min(last, held.newest));
