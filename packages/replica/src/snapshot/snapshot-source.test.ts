@@ -175,3 +175,14 @@ test('a draft is offered if the log begins right after it', async () => {
   assert.equal((await clock.settling(source.open(peer, 4, true))).index, 7);
   await clock.settling(source.close());
 });
+
+test('a file is kept for as long as a member reads it, however long the transfer takes', async () => {
+  const { source, clock } = await sourceWithFile(7, { ...defaultTransferLimits, leaseMs: 200, offerMs: 100 });
+  const { digest } = await clock.settling(source.open(peer, 5));
+  for (let offset = 0; offset < 4; offset += 1) {
+    await clock.advance(150);
+    source.expire(clock.monotonicMs());
+    assert.equal((await clock.settling(source.read(peer, { digest, offset, maxBytes: 1 }))).length, 1);
+  }
+  await clock.settling(source.close());
+});
