@@ -61,9 +61,12 @@ export class MemberData {
     const { fileSystem, openStore, logger, path, identity, random } = options;
     const { segmentMaxBytes, recoveredCacheMaxBytes } = options;
     const segments = segmentMaxBytes === undefined ? {} : { segmentMaxBytes };
+    // These cleanups run only if opening fails. Closing the log writes a record, so it fails too on a full disk. That
+    // error must not replace the one which says why the start failed.
     await using opened = new CleanupStack();
+    const warn = (error: unknown): void => warnOfClosing(error, logger);
     const directory = await DataDirectory.open({ fileSystem, path, identity, random, ...segments });
-    opened.defer(async () => directory.close());
+    opened.defer(async () => directory.close().catch(warn));
     const snapshots = await SnapshotDirectory.open(fileSystem, directory.snapshotDirectory);
     const log = await WriteAheadLog.open({
       fileSystem,
@@ -73,7 +76,7 @@ export class MemberData {
       ...segments,
       ...(recoveredCacheMaxBytes === undefined ? {} : { recoveredCacheMaxBytes }),
     });
-    opened.defer(async () => log.close());
+    opened.defer(async () => log.close().catch(warn));
     const store = await openStore(directory.stateDirectory).catch(async (error: unknown) => {
       if (!isStateDamage(error)) throw error;
       await setAsideState(error, directory, logger);
@@ -116,9 +119,13 @@ export class MemberData {
     try {
       await this.close(failure);
     } catch (error) {
-      this.#logger.warn({ err: error }, `could not close everything: ${String(error)}`);
+      warnOfClosing(error, this.#logger);
     }
   }
+}
+
+function warnOfClosing(error: unknown, logger: Logger): void {
+  logger.warn({ err: error }, `could not close everything: ${String(error)}`);
 }
 
 /**
