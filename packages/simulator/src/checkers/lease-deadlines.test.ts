@@ -196,3 +196,19 @@ for (const [when, usesWallClock, hasJumped, otherVoter, leftMs] of [
     assert.equal(scene.lead(1_500), 'lease-overdue');
   });
 }
+
+test('adds the round in which a put brings back the lease of a key, and no more', () => {
+  const scene = new Scene();
+  const [key, none] = [Uint8Array.of(1), new Uint8Array()];
+  const put = { key, value: none, lease: 8n, prevKv: false, ignoreValue: false, ignoreLease: false };
+  scene.write(revoke);
+  scene.write({ $case: 'raiseVersion', raiseVersion: { version: 6 } });
+  scene.write({ $case: 'putWithTtl', putWithTtl: { put, ttl: 10 } }, 1_000);
+  scene.lead(1_000);
+  scene.write({ $case: 'deleteRange', deleteRange: { key, rangeEnd: none, prevKv: false } }, 2_000);
+  assert.equal(scene.store.lease(8n), undefined);
+  scene.write({ $case: 'put', put }, 2_000);
+  scene.lead(3_000, 3_000);
+  assert.equal(scene.lead(9_000), null);
+  assert.equal(scene.lead(1_500), 'lease-overdue');
+});

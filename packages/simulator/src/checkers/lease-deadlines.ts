@@ -190,6 +190,11 @@ export class LeaseDeadlines implements RunObserver {
         });
         continue;
       }
+      if (timer.lease !== lease && lease.endDateMs !== undefined) {
+        // That time was computed when the put was proposed, but counts from its commit, which this round has waited for.
+        this.#timers.set(id, { ...timer, lease, sinceUs: timer.sinceUs + nowUs - round.atUs });
+        continue;
+      }
       if (rounds <= startRounds || round.mayHaveRefused) continue;
       const isByWallClock = lease.endDateMs !== undefined && !this.#isClockUncertain(lease);
       const trueMs = ((round.atUs - timer.sinceUs) / 1000) * this.#slowestRate;
