@@ -42,6 +42,14 @@ export function chooseSide(judge: CopyJudge, keeps: 'real' | 'copies'): BranchCh
     )
       chosen.set(volume.initialMember.host, [volume, record]);
   }
+  // A leader that volumes of another branch have elected is of that branch. A majority that has never seen its term would
+  // elect a second leader of that term.
+  for (const [host, [, { last }]] of chosen) {
+    const unaware = [...chosen.values()].flatMap(([, each]) =>
+      each.term < last.leadership.term ? each : [],
+    );
+    if (!isMajority(unaware).includes(false)) chosen.delete(host);
+  }
   if (isMajority([...chosen.values()].map(([, record]) => record)).includes(false)) return null;
   return {
     volumes: [...chosen.values()].map(([volume]) => volume),

@@ -6,6 +6,8 @@ const empty: LogPosition = { leadership: bootstrap, index: 0 };
 /** What the simulator has seen a member put on one volume. */
 export class VolumeRecord {
   memberId: MemberId | null = null;
+  /** The latest term that the member has seen. */
+  term = 0;
   /** The end of the log, the part of it that the disk has confirmed, and the part of that which is known to be committed. */
   last = empty;
   durable = empty;
@@ -27,8 +29,8 @@ export class VolumeRecord {
   /** The record of a copy that is taken now. */
   copy(): VolumeRecord {
     const copy = new VolumeRecord();
-    const { memberId, last, durable, committed, electorates } = this;
-    Object.assign(copy, { memberId, last, durable, committed, electorates });
+    const { memberId, term, last, durable, committed, electorates } = this;
+    Object.assign(copy, { memberId, term, last, durable, committed, electorates });
     for (const [key, index] of this.writes) copy.writes.set(key, index);
     for (const [term, leadership] of this.#leaderships) copy.#leaderships.set(term, leadership);
     return copy;
@@ -54,6 +56,7 @@ export class VolumeRecord {
       if (term === null) return this.committed;
       return { leadership: this.#leaderships.get(term) ?? bootstrap, index };
     };
+    this.term = core.state.term;
     this.last = at(log.lastIndex);
     this.durable = at(persistence.durableIndex);
     this.committed = at(Math.min(core.commit, persistence.durableIndex));
