@@ -47,6 +47,8 @@ export default defineConfig({
           searchOptions: {
             boostDocument: (id: string, _term: string, section?: Record<string, unknown>) => {
               if (/\/(DESIGN|FORMAT|internals|decisions)\b/.test(id)) return 0.5;
+              // The definition of a term comes before other headings that mention it.
+              if (id.includes('/getting-started/concepts')) return 1.25;
               const headingsAbove = section?.['titles'] as readonly string[] | undefined;
               return id.includes('/guides/') && headingsAbove?.length === 0 ? 3 : 1;
             },
