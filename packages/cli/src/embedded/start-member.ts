@@ -3,7 +3,7 @@ import type { EmbeddedMember } from './embedded-member.ts';
 import { configure } from './member-configuration.ts';
 import type { OpenMemberOptions } from './member-options.ts';
 import { runMember } from './running-member.ts';
-import { shareMember } from './shared-member.ts';
+import { shareMember } from './shared/shared-member.ts';
 
 /** Does the work of `openMember`. */
 export async function startMember(given: OpenMemberOptions, surplus: unknown): Promise<EmbeddedMember> {

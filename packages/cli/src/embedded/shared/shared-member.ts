@@ -8,11 +8,11 @@ import {
 } from '@quorate/client';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import { createDataDirectory } from '@quorate/server/internal/directory-host';
-import { messageLimits } from '../message-limits.ts';
-import type { EmbeddedMember } from './embedded-member.ts';
-import { toHandle } from './member-handle.ts';
-import type { OpenMemberOptions } from './member-options.ts';
-import { withClientTls } from './member-secret.ts';
+import { messageLimits } from '../../message-limits.ts';
+import type { EmbeddedMember } from '../embedded-member.ts';
+import { toHandle } from '../member-handle.ts';
+import type { OpenMemberOptions } from '../member-options.ts';
+import { withClientTls } from '../member-secret.ts';
 import { SharedConnection } from './shared-connection.ts';
 import { SharedDirectory } from './shared-directory.ts';
 import { clientSocketOf } from './shared-sockets.ts';

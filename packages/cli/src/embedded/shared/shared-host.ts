@@ -6,8 +6,8 @@ import { ServerError } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { DirectoryHost } from '@quorate/server/internal/directory-host';
 import type { FileLock } from '@quorate/storage';
-import type { OpenMemberOptions } from './member-options.ts';
-import { type RunningMember, runMember } from './running-member.ts';
+import type { OpenMemberOptions } from '../member-options.ts';
+import { type RunningMember, runMember } from '../running-member.ts';
 import { clientSocketOf, hostSocketOf, listenAt } from './shared-sockets.ts';
 import { heartbeatMs, type HostState, identityOf, toSentError } from './shared-state.ts';
 

@@ -2,8 +2,8 @@ import { addAbortListener } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
 import type { Connection, MessageStream, UnaryAttempt, UnaryResult } from '@quorate/client';
-import { cutoffs } from './majority-cutoff.ts';
-import type { Trouble } from './member-trouble.ts';
+import { cutoffs } from '../majority-cutoff.ts';
+import type { Trouble } from '../member-trouble.ts';
 import type { SharedDirectory } from './shared-directory.ts';
 
 /**

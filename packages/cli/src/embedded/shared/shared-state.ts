@@ -2,7 +2,7 @@
 import { canonicalUrl } from '@quorate/protocol/internal';
 import { ServerError, type ServerErrorCode } from '@quorate/server';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
-import type { Trouble } from './member-trouble.ts';
+import type { Trouble } from '../member-trouble.ts';
 
 /** The host sends its state, as one line of JSON, when that has changed. At this interval it sends at least an empty line. */
 export const heartbeatMs = 100;

@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { freePorts } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
-import type { EmbeddedMember } from './embedded-member.ts';
-import type { OpenMemberOptions } from './member-options.ts';
-import { openMember, restoreMember } from './open-member.ts';
+import type { EmbeddedMember } from '../embedded-member.ts';
+import type { OpenMemberOptions } from '../member-options.ts';
+import { openMember, restoreMember } from '../open-member.ts';
 
 const patient = { timeoutMs: 120_000 };
 
