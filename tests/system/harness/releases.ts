@@ -19,6 +19,7 @@ const releases = [
   { commit: 'a1962ada', version: 5 },
   { commit: '7efad291', version: 6 },
   { commit: '95920a2f', version: 6 },
+  { commit: '919551ce', version: 6 },
 ] as const;
 
 const choice = process.env['QUORATE_TEST_RELEASES'];
