@@ -272,8 +272,16 @@ describe('lengths', () => {
   const path = 'packages/raft/src/one.ts';
 
   test('a file of 601 lines is caught, one of 600 is not', () => {
-    assertCaught(lengths, { [path]: 'void 0;\n'.repeat(601) }, `${path}:1:`, '601 lines, at most 600');
+    const what = '601 lines without comments, at most 600';
+    assertCaught(lengths, { [path]: 'void 0;\n'.repeat(601) }, `${path}:1:`, what);
     assert.deepEqual(check(lengths, { [path]: 'void 0;\n'.repeat(600) }), []);
+  });
+
+  test("comments do not count towards a file's length, but code beside a comment does", () => {
+    const comments = '// One.\n  /** Two. */\n/*\n * Three.\n\n */\n';
+    const text = `${comments}/* Four. */ void 0;\nvoid 0; // Five.\n${comments}`.repeat(300);
+    assert.deepEqual(check(lengths, { [path]: text }), []);
+    assertCaught(lengths, { [path]: `${text}void 0;\n` }, `${path}:1:`, '601 lines');
   });
 
   test('a function of 71 lines is caught whatever its form, one of 70 is not', () => {

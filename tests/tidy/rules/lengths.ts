@@ -18,6 +18,8 @@ import type { Workspace } from '../workspace.ts';
 
 const fileMaxLines = 600;
 const functionMaxLines = 70;
+/** Comments that have their lines to themselves. They are not counted, so that the limit never costs a file an explanation. */
+const commentLines = /^ *(?:\/\/.*|\/\*(?:(?!\*\/)[^])*\*\/)\n/gm;
 const groupings: ReadonlySet<string> = new Set(['describe', 'suite', 'test.describe']);
 const runners: ReadonlySet<string> = new Set([...groupings, 'test', 'it']);
 
@@ -28,10 +30,11 @@ const runners: ReadonlySet<string> = new Set([...groupings, 'test', 'it']);
 export function lengths(workspace: Workspace): Violation[] {
   const violations: Violation[] = [];
   for (const { path, text, tree } of workspace.modules) {
-    const lines = text.trimEnd().split('\n').length;
+    const lines = text.replace(commentLines, '').trimEnd().split('\n').length;
     if (lines > fileMaxLines) {
       const remedy = 'split it by mechanism';
-      violations.push({ path, line: 1, what: `${lines} lines, at most ${fileMaxLines}`, remedy });
+      const what = `${lines} lines without comments, at most ${fileMaxLines}`;
+      violations.push({ path, line: 1, what, remedy });
     }
     walk(tree, (node) => {
       if (!isFunction(node) || isChapter(node, tree)) {
