@@ -3,6 +3,9 @@ import type { FileSystem } from './file-system.ts';
 import { removeIfPresent } from './segment.ts';
 import { diskErrorCode, toStorageError } from './storage-error.ts';
 
+/** Begins the name of an empty file or folder that root is giving away (see `StoreOwner`). Only a kill leaves one behind. */
+export const draftPrefix = '.quorate-draft-';
+
 /** Creates a directory and its missing parents. Their names are not durable yet. */
 export async function createDirectories(fileSystem: FileSystem, path: string): Promise<void> {
   const parent = dirname(path);

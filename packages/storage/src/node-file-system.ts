@@ -5,6 +5,7 @@ import { DirectFile } from './direct-file.ts';
 import type { File, FileSystem, LockResult, OpenMode } from './file-system.ts';
 import { NodeFileLock } from './node-file-lock.ts';
 import { diskErrorCode } from './storage-error.ts';
+import type { StoreOwner } from './store-owner.ts';
 import { flushIfSupported, retryWhileInUse } from './windows-rules.ts';
 
 const isWindows = process.platform === 'win32';
@@ -30,10 +31,20 @@ const openFlags = {
 
 /** The real disk. */
 export class NodeFileSystem implements FileSystem {
+  readonly #owner: StoreOwner | null;
+
+  /** @internal `owner` gets all that is created. */
+  constructor(owner: StoreOwner | null = null) {
+    this.#owner = owner;
+  }
+
   async open(path: string, mode: OpenMode): Promise<File> {
     if (mode === 'create-blocks') return bypassCache(await this.open(path, 'create'), path);
+    const isCreated =
+      mode === 'create' && this.#owner !== null && (await this.#owner.createFile(path, fileMode));
+    const flags = isCreated ? openFlags.write | constants.O_NOFOLLOW : openFlags[mode];
     // A FileHandle would double the CPU time of every write, so this uses a descriptor and callbacks.
-    return new NodeFile(await openDescriptor(path, openFlags[mode]));
+    return new NodeFile(await openDescriptor(path, flags));
   }
 
   async list(directory: string): Promise<readonly string[]> {
@@ -41,6 +52,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async makeDirectory(path: string): Promise<boolean> {
+    if (this.#owner !== null && (await this.#owner.createDirectory(path, directoryMode))) return true;
     try {
       await fs.mkdir(path, { mode: directoryMode });
       return true;
@@ -71,7 +83,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async lock(path: string): Promise<LockResult> {
-    return NodeFileLock.take(path);
+    return NodeFileLock.take(path, this.#owner);
   }
 }
 

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { withSocketPath } from '@quorate/client/internal';
 import { codeOf } from '@quorate/protocol/internal/realms';
 import { identifyFile } from '@quorate/server/internal/directory-host';
+import { StoreOwner } from '@quorate/storage/internal/owner';
 
 /** Each process has one connection to each socket, and a second one for the renewals of its leases. */
 const connectionsMax = 4_096;
@@ -36,13 +37,16 @@ export async function connectTo(path: string): Promise<Socket> {
  */
 export async function listenAt(path: string, accept: (socket: Socket) => void): Promise<AsyncDisposable> {
   const directory = dirname(path);
+  const owner = StoreOwner.of(dirname(directory));
   // Like the files of the data, the sockets are for the owner alone, whatever the umask and the mode of the data directory are.
-  await mkdir(directory, { recursive: true, mode: 0o700 });
-  await chmod(directory, 0o700);
+  if ((await owner?.createDirectory(directory, 0o700)) !== true) {
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    await chmod(directory, 0o700);
+  }
   const server = createServer(accept);
   server.maxConnections = connectionsMax;
   try {
-    await (process.platform === 'win32' ? listenAtPipe(server, path) : listenAtFile(server, path));
+    await (process.platform === 'win32' ? listenAtPipe(server, path) : listenAtFile(server, path, owner));
     const id = await identifyFile(path);
     return { [Symbol.asyncDispose]: async () => stopListening(server, path, id) };
   } catch (error) {
@@ -52,12 +56,13 @@ export async function listenAt(path: string, accept: (socket: Socket) => void): 
 }
 
 /** Node.js deletes the name that it has bound when the server closes. By then that name may be another host's, so bind another. */
-async function listenAtFile(server: Server, path: string): Promise<void> {
+async function listenAtFile(server: Server, path: string, owner: StoreOwner | null): Promise<void> {
   const bound = `${path}.new`;
   await rm(bound, { force: true });
   // In a worker of node:cluster, the primary would listen otherwise, and the socket would outlive the host.
   withSocketPath(bound, (name) => server.listen({ path: name, exclusive: true }));
   await once(server, 'listening');
+  owner?.giveSocket(bound);
   await rename(bound, path);
 }
 
