@@ -44,7 +44,7 @@ test('the documentation is a site whose links lead somewhere, and which needs no
   }
   assert.deepEqual(broken, []);
 
-  await context.test('the search finds the right page first', { skip: noBrowser }, async () => {
+  await context.test('the right page is among the top 3 hits', { skip: noBrowser }, async () => {
     const expected = {
       delete: '/below/api/quorate/classes/QuorateClient.html#delete',
       curl: '/below/guides/any-language.html#curl',
@@ -65,12 +65,16 @@ test('the documentation is a site whose links lead somewhere, and which needs no
       transaction: '/below/guides/transactions.html#transactions',
       'leader election': '/below/guides/leader-election.html#leader-election',
     };
-    assert.deepEqual(await firstResults(directory.path, Object.keys(expected)), expected);
+    // Scores depend on the length of every page, so an unrelated edit can swap two hits that are almost tied.
+    const hits = await firstThreeHits(directory.path, Object.keys(expected));
+    for (const [word, link] of Object.entries(expected)) {
+      assert(hits[word].includes(link), `"${word}" finds ${hits[word].join(', ')}, but not ${link}`);
+    }
   });
 });
 
-/** The link that the search of a built site shows first, for each word. */
-async function firstResults(site: string, words: readonly string[]): Promise<Record<string, string | null>> {
+/** The first three links that the search of a built site shows, for each word. */
+async function firstThreeHits(site: string, words: readonly string[]): Promise<Record<string, string[]>> {
   await using browser = await launchChromium();
   const faults: string[] = [];
   const page = await openTab(browser, 'http://localhost', faults);
@@ -81,13 +85,16 @@ async function firstResults(site: string, words: readonly string[]): Promise<Rec
   await page.goto('http://localhost/below/getting-started/concepts.html');
   await page.locator('.VPSwitchAppearance[title*="theme"]').first().waitFor(); // The page's script runs.
   await page.getByRole('button', { name: 'Search' }).click();
-  const [input, first] = [page.locator('#localsearch-input'), page.locator('a.result').first()];
-  const results: Record<string, string | null> = {};
+  const [input, hits] = [page.locator('#localsearch-input'), page.locator('a.result')];
+  const results: Record<string, string[]> = {};
   for (const word of words) {
     await input.fill('');
-    await first.waitFor({ state: 'detached' });
+    await hits.first().waitFor({ state: 'detached' });
     await input.fill(word);
-    results[word] = await first.getAttribute('href');
+    await hits.first().waitFor();
+    results[word] = await hits.evaluateAll((links) =>
+      links.slice(0, 3).map((link) => link.getAttribute('href')),
+    );
   }
   assert.deepEqual(faults, []);
   return results;
