@@ -89,5 +89,6 @@ export const costlyFiles: readonly string[] = [
   'packages/storage/src/write-ahead-log.test.ts',
   'tests/chaos/network.test.ts',
   'tests/deploy/configurations.test.ts',
+  'tests/runner/passed-files.test.ts',
   'tests/soak/window/small-store.test.ts',
 ];

@@ -1,8 +1,10 @@
 import { spawnSync } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { matchesGlob } from 'node:path/posix';
 
 /** Tests that are costly, and that only a change to few files is likely to break. All paths are patterns from the root. */
 export type ExtraTopic = {
+  /** Names the stage `extra:NAME` of `.ci/run`, and the topic's record in `.ci/passed`. */
   readonly name: string;
   readonly tests: readonly string[];
   /** A change to one of these, or to the tests, makes a plain `.ci/run` run the tests. */
@@ -14,7 +16,7 @@ export const rollingUpgradeFile = 'tests/system/rolling-upgrade.long.test.ts';
 
 const build = ['package.json', 'package-lock.json', 'bin/**', 'release/*.{ts,js,json}'];
 const sharedDirectory = [
-  'packages/cli/src/embedded/shared-*.ts',
+  'packages/cli/src/embedded/shared/**',
   'packages/client/src/transport/socket-address.ts',
   'packages/server/src/lifecycle/directory-host.ts',
 ];
@@ -39,7 +41,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
   },
   {
-    name: 'Windows',
+    name: 'windows',
     tests: ['tests/system/windows.long.test.ts'],
     sources: [
       ...build,
@@ -50,7 +52,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
   },
   {
-    name: 'PM2',
+    name: 'pm2',
     tests: ['tests/system/pm2.long.test.ts'],
     sources: [
       ...sharedDirectory,
@@ -59,7 +61,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
   },
   {
-    name: 'Kubernetes',
+    name: 'kubernetes',
     tests: ['tests/deploy/{chart,chart-releases,kubernetes}.long.test.ts'],
     sources: [
       'deploy/{helm,kubernetes,monitoring}/**',
@@ -70,7 +72,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
   },
   {
-    name: 'outside judges',
+    name: 'judges',
     tests: ['tests/judges/*.test.ts'],
     sources: [
       'packages/grpc/src/**',
@@ -94,7 +96,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
   },
   {
-    name: 'rolling upgrades from older releases',
+    name: 'old-upgrades',
     tests: [rollingUpgradeFile],
     sources: [
       'release/released.txt',
@@ -106,7 +108,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
   },
   {
-    name: 'model checkers',
+    name: 'model-checkers',
     tests: ['packages/simulator/src/{model-checker,write-order}/*.long.test.ts'],
     sources: [
       'packages/raft/src/**',
@@ -115,7 +117,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
   },
   {
-    name: 'tests of the simulator itself',
+    name: 'simulator',
     tests: ['packages/simulator/src/run/*.long.test.ts', 'tests/mutations/mutations.long.test.ts'],
     sources: [
       'packages/simulator/src/{plan,run,workload,linearizability}/**',
@@ -123,11 +125,16 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
   },
   {
-    name: 'soak and benchmark tools',
+    name: 'soak-and-bench',
     tests: ['tests/soak/**/*.long.test.ts', 'tests/system/bench.long.test.ts'],
     sources: ['tests/soak/**', 'packages/bench/src/**', 'packages/cli/src/command-line/bench/**'],
   },
 ];
+
+/** The paths of a topic's test files from `root`, with forward slashes. */
+export function testFilesOf({ tests }: ExtraTopic, root: string): string[] {
+  return globSync([...tests], { cwd: root }).map((file) => file.replaceAll('\\', '/'));
+}
 
 /** The first of these paths that calls for the tests of a topic. A unit test beside a source does not. */
 export function causeOf({ tests, sources }: ExtraTopic, changed: readonly string[]): string | undefined {
