@@ -56,6 +56,7 @@ export const costlyFiles: readonly string[] = [
   'packages/replica/src/integrity/corruption-check.test.ts',
   'packages/replica/src/integrity/quota-compaction.test.ts',
   'packages/replica/src/leases/lease-service.test.ts',
+  'packages/replica/src/leases/ownership-times.test.ts',
   'packages/replica/src/leases/wall-clock-leases.test.ts',
   'packages/replica/src/membership/membership.test.ts',
   'packages/replica/src/nilext/durability-log.test.ts',

@@ -1,6 +1,6 @@
 /**
  * An *ownership lease* belongs to a lock, a leader, a registration or a job, and counts downtime. It is granted `for_keys`,
- * so that the log has its end as a wall-clock time. Only its id tells it from the TTL of keys: these 2^40 ids are reserved for it.
+ * so that a member without a renewal file logs its end. Only its id tells it from the TTL of keys: these 2^40 ids are reserved for it.
  * The range is in stored data, so it cannot change.
  */
 const firstId = 0x6c6f_6300_0000_0000n;

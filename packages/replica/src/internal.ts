@@ -19,6 +19,7 @@ export {
 } from './membership/start/own-backup.ts';
 export { runStart, type StartPeers } from './membership/start/run-start.ts';
 export type { Joined, StartLimits, StartOutcome, StartSettings } from './membership/start/start-facts.ts';
+export type { MachineTime, RenewalFile } from './options/renewal-file.ts';
 export { sleep } from './pause.ts';
 export { hasRestoredState, sourcesOf } from './sources-of.ts';
 export {

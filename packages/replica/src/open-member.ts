@@ -1,5 +1,6 @@
 import type { Configuration } from '@quorate/raft';
 import type { Identity } from '@quorate/storage';
+import type { OpenRenewalFile } from './options/renewal-file.ts';
 import { MemberData, type MemberDataOptions } from './member-data.ts';
 import type { ReplicaOptions } from './options/replica-options.ts';
 import type { CompactionPolicy, TransferLimits } from './options/snapshot-options.ts';
@@ -36,6 +37,8 @@ export type MemberOptions = MemberDataOptions &
     readonly connect: (events: PeerEvents, data: MemberData) => PeerTransport;
     readonly compaction: CompactionPolicy;
     readonly transfer: TransferLimits;
+    /** @internal See `ReplicaOptions`. */
+    readonly openRenewalFile?: OpenRenewalFile | undefined;
   };
 
 /**

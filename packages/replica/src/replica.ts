@@ -24,6 +24,8 @@ import { StateRepair } from './integrity/state-repair.ts';
 import { WallTimeGate } from './leases/wall-time-gate.ts';
 import { ExpiryGate } from './leases/expiry-gate.ts';
 import { LeaseService } from './leases/lease-service.ts';
+import { OwnershipTimes } from './leases/ownership-times.ts';
+import type { RenewalFile } from './options/renewal-file.ts';
 import { Leadership } from './membership/leadership.ts';
 import { Membership } from './membership/membership.ts';
 import type { DurabilityLog } from './nilext/durability-log.ts';
@@ -96,6 +98,7 @@ export class Replica {
   static async open(options: ReplicaOptions): Promise<Replica> {
     let replica: Replica | null = null;
     let durabilityLog: DurabilityLog | null = null;
+    let renewalFile: RenewalFile | null = null;
     const history = new OwnTimeline(options);
     const met: TimelineHandshake['met'] = (peer, summary, claim) => {
       if (replica !== null) replica.#timelineGuard.met(peer, summary, claim);
@@ -111,11 +114,14 @@ export class Replica {
       const core = await restoreCore({ ...shared, raft });
       history.restored(core);
       durabilityLog = await openDurabilityLog(shared);
-      replica = new Replica(shared, core, durabilityLog, history);
+      if (options.data !== undefined)
+        renewalFile = (await options.openRenewalFile?.(options.data.directory.stateDirectory)) ?? null;
+      replica = new Replica(shared, core, durabilityLog, history, renewalFile);
       replica.#start();
       return replica;
     } catch (error) {
       await transport.close();
+      if (replica === null) renewalFile?.close();
       if (replica === null) await durabilityLog?.close();
       else await replica.#driver.close();
       await (options.data?.abandon(error) ?? closeParts(options));
@@ -128,6 +134,7 @@ export class Replica {
     core: RaftCore,
     durabilityLog: DurabilityLog | null,
     history: OwnTimeline,
+    renewalFile: RenewalFile | null,
   ) {
     const driver = new Driver(options, core);
     this.#driver = driver;
@@ -155,7 +162,8 @@ export class Replica {
     this.#membership = new Membership(driver);
     this.#leadership = new Leadership(driver, this.#membership);
     const expiryClock = new ExpiryClock(driver, wallClock);
-    this.leases = new LeaseService(driver, expiryClock);
+    const ownership = renewalFile && new OwnershipTimes(driver, renewalFile);
+    this.leases = new LeaseService(driver, expiryClock, ownership);
     this.sessions = new SessionService(driver);
     this.fastWrites = new FastWrites(driver, durabilityLog);
     this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0, staleAlarm);
@@ -170,8 +178,10 @@ export class Replica {
     driver.add(this.#membership);
     driver.add(wallClock);
     driver.add(expiryClock);
+    // The next two ask it about the leases that it has seen applied.
+    if (ownership !== null) driver.add(ownership);
     driver.add(this.leases);
-    driver.add(new ExpiryGate(driver, expiryClock));
+    driver.add(new ExpiryGate(driver, expiryClock, ownership));
     driver.add(new WallTimeGate(driver, expiryClock));
     driver.add(this.sessions);
     driver.add(this.fastWrites);

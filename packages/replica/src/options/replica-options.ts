@@ -1,6 +1,7 @@
 import type { Store } from '@quorate/kv';
 import type { Configuration, LogIndex, MemberId, RaftOptions, Role, Term } from '@quorate/raft';
 import type { FileSystem, WriteAheadLog } from '@quorate/storage';
+import type { OpenRenewalFile } from './renewal-file.ts';
 import type { MemberData } from '../member-data.ts';
 import type { BackupOptions } from './backup-options.ts';
 import type { CoreObserver } from './core-observer.ts';
@@ -69,6 +70,8 @@ export type ReplicaOptions = {
   readonly retention?: RetentionPolicy | undefined;
   /** Default: no continuous backup. */
   readonly backup?: BackupOptions | undefined;
+  /** @internal Opens the file that lets ownership leases count downtime without log entries. The replica closes it. */
+  readonly openRenewalFile?: OpenRenewalFile | undefined;
   /** For tests: observes the core. */
   readonly observer?: CoreObserver;
 };

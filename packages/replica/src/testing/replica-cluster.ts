@@ -15,6 +15,7 @@ import {
 import { seededRandom } from '@quorate/raft/testing';
 import type { Identity } from '@quorate/storage';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
+import type { RenewalFile } from '../options/renewal-file.ts';
 import type { PeerRequest } from '../peers/peer-call.ts';
 import { PeerCalls } from '../peers/peer-calls.ts';
 import type { Peer, PeerEvents, PeerTransport } from '../peers/peer-transport.ts';
@@ -57,6 +58,8 @@ export type ReplicaClusterOptions = {
   readonly clockAheadMs?: (member: number) => number;
   /** How much of that has passed while the hosts were suspended. */
   readonly suspendedMs?: () => number;
+  /** Called at each start. Default: none. */
+  readonly renewalFile?: (member: number, clock: Clock) => RenewalFile | null;
   readonly nilext?: (member: number) => boolean;
   readonly versionPolicy?: (member: number) => Partial<VersionPolicy>;
 };
@@ -140,6 +143,7 @@ export class ReplicaCluster implements AsyncDisposable {
       backup: this.#options.backup?.(Number(id), this.clock),
       founding: async () => bootstrapConfiguration(this.ids),
       openStore: async () => Store.open(engine),
+      openRenewalFile: async () => this.#options.renewalFile?.(Number(id), this.#clockOf(id)) ?? null,
       retention: this.#options.retention,
       clock: this.#clockOf(id),
       random,
