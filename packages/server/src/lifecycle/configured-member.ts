@@ -22,6 +22,7 @@ import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { retentionOf } from '../configuration/retention.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { changeEngine } from './change-engine.ts';
+import type { DirectoryHost } from './directory-host.ts';
 import { openEngine } from './engine.ts';
 import {
   bootstrapOrJoin,
@@ -46,6 +47,7 @@ import {
   type TcpPeerTransportOptions,
 } from '../network/peer/tcp-peer-transport.ts';
 import { defaultTransportLimits } from '../network/peer/transport-limits.ts';
+import { NodeRenewalFile } from '../platform/node-renewal-file.ts';
 
 /** The environment of a member. */
 export type MemberHost = JoiningHooks & {
@@ -64,6 +66,7 @@ export type MemberHost = JoiningHooks & {
   /** Undefined: there is no continuous backup. */
   readonly backup: BackupOptions | undefined;
   readonly isEmbedded?: boolean | undefined;
+  readonly directoryHost?: DirectoryHost | undefined;
   readonly bootstrapGuard?: BootstrapOrJoinOptions['bootstrapGuard'];
   /** Cancels the start. */
   readonly signal: AbortSignal | undefined;
@@ -90,6 +93,7 @@ export async function openConfiguredMember(
       identity: async (found) => identityOf(configuration, found, initialMembers, host),
       founding: async (identity) => bootstrapConfigurationOf(identity, initialMembers),
       openStore: async (directory) => openStore(configuration, directory, engineLogBytes, host),
+      openRenewalFile: async (directory) => openRenewalFile(configuration, directory, host),
       version,
       versionPolicy: {
         ...defaultVersionPolicy,
@@ -211,6 +215,22 @@ async function openStore(
     await engine.close();
     throw error;
   }
+}
+
+/** Only the client of an embedded member without peers grants ownership leases. Any other member may inherit some, with the file. */
+async function openRenewalFile(
+  { listenPeerUrls }: ServerConfiguration,
+  directory: string,
+  { fileSystem, logger, isEmbedded, directoryHost }: MemberHost,
+): Promise<NodeRenewalFile | null> {
+  const isEmbeddedAlone = isEmbedded === true && listenPeerUrls.length === 0;
+  return NodeRenewalFile.open(directory, {
+    fileSystem,
+    logger,
+    creates: isEmbeddedAlone,
+    hasOutsideOwners: !isEmbeddedAlone || directoryHost !== undefined,
+    clockStepMs: directoryHost?.clockStepMs() ?? 0,
+  });
 }
 
 function connect(

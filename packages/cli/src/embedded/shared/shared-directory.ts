@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { codeOf, messageOf, toError } from '@quorate/protocol/internal/realms';
 import { ServerError } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
-import { lockDirectory } from '@quorate/server/internal/directory-host';
+import { lockDirectory, WallClockWatch } from '@quorate/server/internal/directory-host';
 import type { OpenMemberOptions } from '../member-options.ts';
 import { stopped, type Trouble } from '../member-trouble.ts';
 import { SharedHost } from './shared-host.ts';
@@ -107,9 +107,10 @@ export class SharedDirectory {
   }
 
   async #run(): Promise<void> {
+    using wallClock = WallClockWatch.start();
     try {
       for (let tries = 0; !this.hasEnded; ) {
-        const socket = await this.#reachHost(tries);
+        const socket = await this.#reachHost(tries, wallClock);
         const hasAnswered = socket !== null && (await this.#follow(socket));
         tries = hasAnswered ? 0 : tries + 1;
         if (tries > 0) await this.#pause(tries > unsharedTries ? unsharedPauseMs : retryPauseMs);
@@ -121,12 +122,12 @@ export class SharedDirectory {
   }
 
   /** Becomes the host if the lock is free, and connects to the host. Null if the holder of the lock does not listen. */
-  async #reachHost(tries: number): Promise<Socket | null> {
+  async #reachHost(tries: number, wallClock: WallClockWatch): Promise<Socket | null> {
     const { dataDir } = this.#configuration;
     if (this.#host === null) {
       const result = await lockDirectory(dataDir);
       if (result.kind === 'acquired')
-        this.#host = await SharedHost.open(result.lock, this.#options, this.#configuration);
+        this.#host = await SharedHost.open(result.lock, this.#options, this.#configuration, wallClock);
       this.holder = result.kind === 'acquired' ? `process ${process.pid}` : result.by;
     }
     try {

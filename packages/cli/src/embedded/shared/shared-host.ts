@@ -4,7 +4,7 @@ import { messageOf, toError } from '@quorate/protocol/internal/realms';
 import { CleanupStack } from '@quorate/replica/internal';
 import { ServerError } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
-import type { DirectoryHost } from '@quorate/server/internal/directory-host';
+import type { DirectoryHost, WallClockWatch } from '@quorate/server/internal/directory-host';
 import type { FileLock } from '@quorate/storage';
 import type { OpenMemberOptions } from '../member-options.ts';
 import { type RunningMember, runMember } from '../running-member.ts';
@@ -23,6 +23,7 @@ export class SharedHost implements DirectoryHost {
   /** Why the member could not start, or has stopped. */
   failure: Error | null = null;
   readonly #configuration: ServerConfiguration;
+  readonly #wallClock: WallClockWatch;
   /** The connections to the host socket, each with the line that it got last. */
   readonly #followers = new Map<Socket, string>();
   readonly #clients = new Set<Socket>();
@@ -40,8 +41,9 @@ export class SharedHost implements DirectoryHost {
     lock: FileLock,
     options: OpenMemberOptions,
     configuration: ServerConfiguration,
+    wallClock: WallClockWatch,
   ): Promise<SharedHost> {
-    const host = new SharedHost(lock, configuration);
+    const host = new SharedHost(lock, configuration, wallClock);
     const [parts, { dataDir }] = [host.#parts, configuration];
     // The others try the lock when their connections end, so it must be free by then.
     parts.defer(() => host.#disconnect());
@@ -66,9 +68,14 @@ export class SharedHost implements DirectoryHost {
     return host;
   }
 
-  private constructor(lock: FileLock, configuration: ServerConfiguration) {
+  private constructor(lock: FileLock, configuration: ServerConfiguration, wallClock: WallClockWatch) {
+    this.#wallClock = wallClock;
     this.lock = lock;
     this.#configuration = configuration;
+  }
+
+  clockStepMs(): number {
+    return this.#wallClock.stepMs();
   }
 
   serve(accept: ((socket: Socket) => void) | null): void {
