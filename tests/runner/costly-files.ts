@@ -22,6 +22,7 @@ export const costlyFiles: readonly string[] = [
   'packages/cli/src/command-line/undo/expiring-keys.test.ts',
   'packages/cli/src/embedded/local-client.test.ts',
   'packages/cli/src/embedded/open-member.test.ts',
+  'packages/cli/src/embedded/root-host.test.ts',
   'packages/cli/src/embedded/start-empty.test.ts',
   'packages/cli/src/test-cluster/error-subjects.test.ts',
   'packages/cli/src/test-cluster/held.test.ts',

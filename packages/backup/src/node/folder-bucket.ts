@@ -3,6 +3,7 @@ import * as fs from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { isBytes } from '@quorate/protocol/internal/realms';
 import { diskErrorCode } from '@quorate/storage/internal';
+import type { StoreOwner } from '@quorate/storage/internal/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import {
   assertObjectName,
@@ -32,9 +33,13 @@ export class FolderBucket implements Bucket {
   readonly #root: string;
   readonly #drafts: string;
   readonly #guard: HangGuard;
-  readonly #disk = new NodeFileSystem();
+  readonly #owner: StoreOwner | null;
+  readonly #disk: NodeFileSystem;
 
-  constructor(url: string, path: string) {
+  /** `owner` gets the objects and folders that are created. */
+  constructor(url: string, path: string, owner: StoreOwner | null = null) {
+    this.#owner = owner;
+    this.#disk = new NodeFileSystem(owner);
     this.url = url;
     this.#root = resolve(path);
     this.#drafts = join(this.#root, '.drafts');
@@ -63,7 +68,7 @@ export class FolderBucket implements Bucket {
     const write = <T>(step: () => Promise<T>): Promise<T> => this.#explained('write', step);
     await write(async () => this.#makeDirectory(this.#drafts));
     await write(async () => this.#removeOldDrafts());
-    const file = await write(async () => fs.open(draft, 'wx', 0o600));
+    const file = await write(async () => this.#openDraft(draft));
     try {
       try {
         for await (const piece of isBytes(content) ? [content] : content) {
@@ -79,6 +84,11 @@ export class FolderBucket implements Bucket {
     } finally {
       await write(async () => unlessGone(this.#disk.remove(draft)));
     }
+  }
+
+  async #openDraft(draft: string): Promise<fs.FileHandle> {
+    if ((await this.#owner?.createFile(draft, 0o600)) !== true) return fs.open(draft, 'wx', 0o600);
+    return fs.open(draft, fs.constants.O_WRONLY | fs.constants.O_NOFOLLOW);
   }
 
   async *#read(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array, void> {

@@ -1,4 +1,5 @@
 import { advice, adviceOf, MalformedValue } from '@quorate/protocol/internal';
+import type { StoreOwner } from '@quorate/storage/internal/owner';
 import { systemClock, systemRandom } from './clock.ts';
 import { type Bucket, BucketError } from '../format/bucket.ts';
 import { type BucketLocation, type BucketOptions, parseBucketUrl } from './bucket-url.ts';
@@ -7,11 +8,15 @@ import { FolderBucket } from './folder-bucket.ts';
 /**
  * The bucket at `file:///FOLDER` or `s3://BUCKET/PREFIX`. This reads the files that the options name, and does not contact the
  * bucket. It fails with `denied` if the URL, an option or such a file is wrong. A setting without effect gives a process
- * warning. A bucket needs no closing.
+ * warning. A bucket needs no closing. `owner` gets what is created in a folder.
  */
-export async function openBucket(url: string, options: BucketOptions = {}): Promise<Bucket> {
+export async function openBucket(
+  url: string,
+  options: BucketOptions = {},
+  owner: StoreOwner | null = null,
+): Promise<Bucket> {
   const location = locate(url);
-  if (location.kind === 'folder') return new FolderBucket(location.url, location.path);
+  if (location.kind === 'folder') return new FolderBucket(location.url, location.path, owner);
   const [{ S3Bucket }, { readS3Settings }] = await Promise.all([
     import('./s3-bucket.ts'),
     import('./s3-settings.ts'),

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { BackupError, BucketError } from '@quorate/backup/internal';
 import { fileWarnings, limitWarnings } from '@quorate/backup/internal/files';
 import type { ReplayObserver } from '@quorate/backup/internal/reader';
@@ -9,9 +9,10 @@ import { describeArgument, OptionNames } from '@quorate/client/internal';
 import { EngineError, SnapshotError } from '@quorate/kv';
 import { advice, type Wording } from '@quorate/protocol/internal';
 import { saveBackup, ServerError } from '@quorate/server';
-import { ConfigurationError } from '@quorate/server/configuration';
+import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
 import { restore } from '@quorate/server/internal/restore';
 import { StorageError } from '@quorate/storage';
+import { StoreOwner } from '@quorate/storage/internal/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { checkOptions } from './check-options.ts';
 import { configure } from './member-configuration.ts';
@@ -24,14 +25,20 @@ const names = new OptionNames<RestoreOptions>(
 );
 
 /** Does the work of `EmbeddedMember.saveBackup`. */
-export async function saveMemberBackup(client: QuorateClient, file: string): Promise<void> {
+export async function saveMemberBackup(
+  client: QuorateClient,
+  file: string,
+  { dataDir, backupDir }: ServerConfiguration,
+): Promise<void> {
   if (typeof file !== 'string' || !existsSync(dirname(file))) {
     const got = typeof file === 'string' ? file : describeArgument(file);
     const message = `saveBackup needs the path of a file in a directory that exists, got ${got}`;
     throw new ConfigurationError([{ source: null, message }]);
   }
   try {
-    await saveBackup(new NodeFileSystem(), file, snapshotOf(client));
+    const isInBackupDir = backupDir !== null && resolve(backupDir) === resolve(dirname(file));
+    const owner = isInBackupDir ? StoreOwner.of(dataDir) : StoreOwner.ofFile(dataDir, file);
+    await saveBackup(new NodeFileSystem(owner), file, snapshotOf(client));
   } catch (error) {
     throw toServerError(error);
   }

@@ -59,7 +59,7 @@ export function toHandle(
     get isLeader() {
       return source.isLeader();
     },
-    saveBackup: async (file) => saveMemberBackup(client, file),
+    saveBackup: async (file) => saveMemberBackup(client, file, configuration),
     close,
     [Symbol.asyncDispose]: close,
   };

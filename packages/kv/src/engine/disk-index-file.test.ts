@@ -47,7 +47,7 @@ test('a directory that cannot be written causes a clear error', () =>
 
 test('an index file leaves space on the disk for the data', () =>
   withDirectory((directory) => {
-    const file = new DiskIndexFile(directory, Infinity);
+    const file = new DiskIndexFile(directory, null, Infinity);
     assertEngineError(() => write(file, parts), 'disk-full');
     file.close();
     assert.deepEqual(readdirSync(directory), []);

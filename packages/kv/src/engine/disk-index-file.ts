@@ -1,6 +1,6 @@
 import { close, closeSync, openSync, readSync, renameSync, rmSync, writeSync } from 'node:fs';
 import path from 'node:path';
-import { fileSystemError, freeBytes } from './engine-directory.ts';
+import { type FileOwner, fileSystemError, freeBytes, openNewFile } from './engine-directory.ts';
 import { diskFull, EngineError } from './engine-error.ts';
 import type { IndexFile } from './index-file.ts';
 
@@ -17,10 +17,12 @@ export class DiskIndexFile implements IndexFile {
   readonly #newFile: string;
   readonly #directory: string;
   readonly #freeBytesMin: number;
+  readonly #owner: FileOwner | null;
   /** The descriptor of the new file while it is written. */
   #writing: number | null = null;
 
-  constructor(directory: string, freeBytesMin = defaultFreeBytesMin) {
+  constructor(directory: string, owner: FileOwner | null = null, freeBytesMin = defaultFreeBytesMin) {
+    this.#owner = owner;
     this.#directory = directory;
     this.#freeBytesMin = freeBytesMin;
     this.#file = path.join(directory, 'index');
@@ -31,7 +33,7 @@ export class DiskIndexFile implements IndexFile {
     this.close();
     this.#guard(() => {
       keepOpen(this.#newFile, () => rmSync(this.#newFile, { force: true }));
-      this.#writing = openSync(this.#newFile, 'w');
+      this.#writing = openNewFile(this.#newFile, 'w', 0o666, this.#owner);
     });
   }
 

@@ -1,4 +1,4 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, statfsSync } from 'node:fs';
+import { closeSync, constants, fsyncSync, mkdirSync, openSync, statfsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { codeOf } from '@quorate/protocol/internal/realms';
@@ -6,6 +6,29 @@ import { diskFull, EngineError } from './engine-error.ts';
 
 /** Windows refuses to flush a directory. NTFS has names in its journal, which the flush of a file writes. */
 export const canSyncDirectories = process.platform !== 'win32';
+
+/** Creates files and folders for another user, if root runs an engine in that user's store. Each returns false if the name is taken. */
+export interface FileOwner {
+  createFileSync(path: string, mode: number): boolean;
+  createDirectorySync(path: string, mode: number): boolean;
+}
+
+/** Creates and opens a file, as `openSync` does with these flags. Throws an error of node:fs. */
+export function openNewFile(file: string, flags: 'w' | 'wx+', mode: number, owner: FileOwner | null): number {
+  if (owner?.createFileSync(file, mode) !== true) return openSync(file, flags, mode);
+  return openSync(file, constants.O_RDWR | constants.O_NOFOLLOW);
+}
+
+/** Creates the missing ones of these files for `owner`, before a library would create them for root. Throws an EngineError. */
+export function prepareFiles(files: readonly string[], mode: number, owner: FileOwner | null): void {
+  for (const file of files) {
+    try {
+      owner?.createFileSync(file, mode);
+    } catch (error) {
+      throw fileSystemError(error, file);
+    }
+  }
+}
 
 /** Makes the names in a directory durable. Throws an EngineError. */
 export function syncDirectory(directory: string): void {
@@ -46,8 +69,8 @@ export async function syncFile(file: string): Promise<void> {
 }
 
 /** Creates an engine's directory if necessary, durably. Throws an EngineError. */
-export function ensureDirectory(directory: string): void {
-  const firstCreated = createDirectory(directory);
+export function ensureDirectory(directory: string, owner: FileOwner | null = null): void {
+  const firstCreated = createDirectory(directory, owner);
   if (firstCreated === null || !canSyncDirectories) return;
   // The name of each new directory is in its parent.
   const top = path.dirname(firstCreated);
@@ -58,8 +81,9 @@ export function ensureDirectory(directory: string): void {
 }
 
 /** Returns the topmost directory that was created, or null. */
-function createDirectory(directory: string): string | null {
+function createDirectory(directory: string, owner: FileOwner | null): string | null {
   try {
+    if (owner?.createDirectorySync(directory, 0o777) === true) return path.resolve(directory);
     const firstCreated = mkdirSync(directory, { recursive: true });
     return firstCreated === undefined ? null : path.resolve(firstCreated);
   } catch (error) {

@@ -6,13 +6,22 @@ import { type Database, open, type RootDatabase } from 'lmdb';
 import type { Engine, EngineBatch, EngineView, Fact, PositionedRecord, StoredRecord } from './engine.ts';
 import { Defragmenter, removeUnfinishedCopy } from './defragmenter.ts';
 import { DiskIndexFile } from './disk-index-file.ts';
-import { ensureDirectory, freeBytes, syncDirectory, syncFile } from './engine-directory.ts';
+import {
+  ensureDirectory,
+  type FileOwner,
+  freeBytes,
+  prepareFiles,
+  syncDirectory,
+  syncFile,
+} from './engine-directory.ts';
 import { diskFull, EngineError } from './engine-error.ts';
 import type { IndexFile } from './index-file.ts';
 
 export type LmdbEngineOptions = {
   /** The directory of the files, which is created if it does not exist. */
   readonly directory: string;
+  /** @internal Gets the files that the engine creates. The parent of `directory` must exist then. */
+  readonly owner?: FileOwner | null;
 };
 
 type RecordDatabase = Database<Uint8Array, number>;
@@ -44,12 +53,13 @@ export class LmdbEngine implements Engine {
 
   /** Throws an EngineError. */
   static open(options: LmdbEngineOptions): LmdbEngine {
-    const { directory } = options;
-    ensureDirectory(directory);
+    const { directory, owner = null } = options;
+    ensureDirectory(directory, owner);
     removeUnfinishedCopy(directory);
     checkFile(path.join(directory, dataFileName), directory);
+    prepareFiles([path.join(directory, 'lock.mdb'), path.join(directory, dataFileName)], 0o664, owner);
     try {
-      const engine = new LmdbEngine(directory, ...connect(directory));
+      const engine = new LmdbEngine(directory, owner, ...connect(directory));
       engine.#checkFormat();
       return engine;
     } catch (error) {
@@ -59,18 +69,19 @@ export class LmdbEngine implements Engine {
 
   private constructor(
     directory: string,
+    owner: FileOwner | null,
     root: RootDatabase,
     records: RecordDatabase,
     facts: MetadataDatabase,
   ) {
     this.#directory = directory;
-    this.indexFile = new DiskIndexFile(directory);
+    this.indexFile = new DiskIndexFile(directory, owner);
     this.#root = root;
     this.#records = records;
     this.#metadata = facts;
     this.#defragmenter = new Defragmenter<LmdbEngine>(this, {
       path: path.join(directory, dataFileName),
-      openCopy: (copyDirectory) => LmdbEngine.open({ directory: copyDirectory }),
+      openCopy: (copyDirectory) => LmdbEngine.open({ directory: copyDirectory, owner }),
       disconnect: (engine) => {
         void engine.#root.close();
         assert(isClosed(engine.#root), 'LMDB closes at once if all its transactions were synchronous');

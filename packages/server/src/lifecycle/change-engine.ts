@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readdir, rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { type Engine, EngineError } from '@quorate/kv';
 import {
@@ -13,6 +13,7 @@ import {
   syncFile,
 } from '@quorate/kv/internal';
 import type { Logger } from '@quorate/replica';
+import { StoreOwner } from '@quorate/storage/internal/owner';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { ServerError } from '../server-error.ts';
 import { openEngine } from './engine.ts';
@@ -77,9 +78,10 @@ async function move(change: Change): Promise<void> {
   );
   await discard(to, directory);
   const draft = join(directory, copyDirectoryName);
+  const owner = ownerOf(directory);
   try {
-    await withEngine(from, directory, async (source) =>
-      withEngine(to, draft, async (target) => copy(source, target, change)),
+    await withEngine(from, directory, owner, async (source) =>
+      withEngine(to, draft, owner, async (target) => copy(source, target, change)),
     );
     await adopt(to, draft, directory);
   } finally {
@@ -138,7 +140,7 @@ async function discard(engine: StoredEngine, directory: string): Promise<void> {
 
 async function whileSegmentsAreVoid(directory: string, work: () => Promise<void>): Promise<void> {
   const marker = join(directory, 'discard-segments');
-  await writeFile(marker, '');
+  if (ownerOf(directory)?.createFileSync(marker, 0o666) !== true) await writeFile(marker, '');
   syncDirectory(directory);
   await work();
   syncDirectory(directory);
@@ -180,15 +182,21 @@ async function filesIn(directory: string, engine: StoredEngine): Promise<string[
 /** The applied index of an engine. It does not create one that has no files. */
 async function indexIn(name: StoredEngine, directory: string): Promise<number> {
   if ((await filesIn(directory, name)).length === 0) return 0;
-  return withEngine(name, directory, async (engine) => appliedIndexIn(engine));
+  return withEngine(name, directory, ownerOf(directory), async (engine) => appliedIndexIn(engine));
+}
+
+/** `directory` is the `state` of a data directory. */
+function ownerOf(directory: string): StoreOwner | null {
+  return StoreOwner.of(dirname(directory));
 }
 
 async function withEngine<Result>(
   name: StoredEngine,
   directory: string,
+  owner: StoreOwner | null,
   work: (engine: Engine) => Promise<Result>,
 ): Promise<Result> {
-  const engine = await openEngine(name, directory);
+  const engine = await openEngine(name, directory, { owner });
   try {
     return await work(engine);
   } finally {

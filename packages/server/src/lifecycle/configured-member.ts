@@ -16,6 +16,7 @@ import {
 import { defaultVersionPolicy, sourcesOf } from '@quorate/replica/internal';
 import { DataDirectory, type FileSystem, type Identity } from '@quorate/storage';
 import { hasUnfinishedRestore } from '@quorate/storage/internal';
+import { StoreOwner } from '@quorate/storage/internal/owner';
 import { bootstrapConfiguration, tokenHashOf } from '../configuration/cluster-identity.ts';
 import { logSizes } from '../configuration/log-sizes.ts';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
@@ -188,13 +189,16 @@ async function bootstrapConfigurationOf(
 }
 
 async function openStore(
-  { engine: name, maxTxnOps }: ServerConfiguration,
+  { engine: name, maxTxnOps, dataDir }: ServerConfiguration,
   directory: string,
   engineLogBytes: number,
   { clock, logger, metrics, signal, budget: { bytes, counts } }: MemberHost,
 ): Promise<Store> {
   await changeEngine(name, directory, logger, signal);
-  const opened = await openEngine(name, directory, { logBytes: engineLogBytes });
+  const opened = await openEngine(name, directory, {
+    owner: StoreOwner.of(dataDir),
+    logBytes: engineLogBytes,
+  });
   opened.onWarning?.((warning) => {
     const isLasting = 'isLasting' in warning && warning.isLasting === true;
     logger.warn({ err: warning.cause, ...(isLasting && { standing: 'engine' }) }, warning.message);

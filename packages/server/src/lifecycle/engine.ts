@@ -1,5 +1,6 @@
 import { type Engine, MemoryEngine } from '@quorate/kv';
 import { isError } from '@quorate/protocol/internal/realms';
+import type { StoreOwner } from '@quorate/storage/internal/owner';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { ServerError } from '../server-error.ts';
 
@@ -10,25 +11,25 @@ import { ServerError } from '../server-error.ts';
 export async function openEngine(
   engine: ServerConfiguration['engine'],
   directory: string,
-  sqliteOptions: { readonly logBytes?: number } = {},
+  options: { readonly owner?: StoreOwner | null; readonly logBytes?: number } = {},
 ): Promise<Engine> {
   switch (engine) {
     case 'memory':
       return new MemoryEngine();
     case 'sqlite': {
       const { SqliteEngine } = await import('@quorate/kv/sqlite');
-      return SqliteEngine.open({ directory, ...sqliteOptions });
+      return SqliteEngine.open({ directory, ...options });
     }
     case 'segments': {
       const { SegmentEngine } = await import('@quorate/kv/internal/segments');
-      const opened = SegmentEngine.open({ directory });
+      const opened = SegmentEngine.open({ directory, ...options });
       // With a manifest from the start, a missing one is damage. After a failure, `close` rejects with it.
       await opened.sync().catch(async () => opened.close());
       return opened;
     }
     case 'lmdb': {
       const { LmdbEngine } = await importLmdb();
-      return LmdbEngine.open({ directory });
+      return LmdbEngine.open({ directory, ...options });
     }
   }
 }

@@ -14,6 +14,7 @@ import {
   StorageError,
   WriteAheadLog,
 } from '@quorate/storage';
+import { StoreOwner } from '@quorate/storage/internal/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { bootstrapConfiguration } from '../configuration/cluster-identity.ts';
 import { ConfigurationError } from '../configuration/configuration-error.ts';
@@ -77,7 +78,7 @@ export async function restore(
   }
   const isNew = !existsSync(dataDir);
   try {
-    const host = { fileSystem: new NodeFileSystem(), random: new SystemRandom() };
+    const host = { fileSystem: new NodeFileSystem(StoreOwner.of(dataDir)), random: new SystemRandom() };
     await clearKilledRestore(host.fileSystem, dataDir);
     return await createDirectory(source, initialMember, { ...options, ...host });
   } catch (error) {

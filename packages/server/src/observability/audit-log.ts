@@ -1,11 +1,14 @@
 import { type AuditedCalls, type AuditEvent, auditLine, isAudited } from '@quorate/api/internal';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Clock, Logger, Timer } from '@quorate/replica';
+import type { StoreOwner } from '@quorate/storage/internal/owner';
 import { open } from 'node:fs/promises';
 import { refuse } from './audit-file.ts';
 
 export type AuditLogOptions = {
   readonly path: string;
+  /** Gets the file whenever it is created. */
+  readonly owner?: StoreOwner | null;
   readonly calls: AuditedCalls;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -128,7 +131,9 @@ export class AuditLog {
 
   /** Opens the file, and appends the lines that wait now. */
   async #append(): Promise<void> {
-    const file = await open(this.#options.path, 'a', 0o600);
+    const { path, owner } = this.#options;
+    await owner?.createFile(path, 0o600);
+    const file = await open(path, 'a', 0o600);
     try {
       if (this.#rest.length === 0) {
         this.#rest = Buffer.from(this.#waiting.join(''));

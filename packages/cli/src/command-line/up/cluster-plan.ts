@@ -1,11 +1,12 @@
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { decodeTextFile } from '@quorate/protocol/internal';
 import {
   environmentVariableOf,
   options as serverOptions,
   parseConfiguration,
 } from '@quorate/server/configuration';
+import { StoreOwner } from '@quorate/storage/internal/owner';
 import { CliError, messageOf, usageError } from '../cli-error.ts';
 import { fileError } from '../file-error.ts';
 import { certificateFiles } from './cluster-certificates.ts';
@@ -252,6 +253,7 @@ function parseShape(file: string, text: string): ClusterShape {
 async function writeJsonFile(file: string, value: unknown): Promise<string> {
   const content = `${JSON.stringify(value, null, 2)}\n`;
   try {
+    await StoreOwner.of(dirname(file))?.createFile(`${file}.new`, 0o600);
     await writeFile(`${file}.new`, content, { mode: 0o600 });
     await rename(`${file}.new`, file);
     return content;

@@ -1,5 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, renameSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { StoreOwner } from '@quorate/storage/internal/owner';
 import type { Program } from '../context.ts';
 import type { MemberPlan } from './cluster-plan.ts';
 import { type MemberReport, toMemberReport } from './supervision.ts';
@@ -83,5 +85,6 @@ export class MemberProcess {
 function openLog(file: string): number {
   const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
   if (size > logMaxBytes) renameSync(file, `${file}.old`);
+  StoreOwner.of(dirname(file))?.createFileSync(file, 0o600);
   return openSync(file, 'a', 0o600);
 }

@@ -2,17 +2,17 @@ import { closeSync, fdatasync, fstatSync, openSync, readdirSync, readSync, write
 import { open, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { canSyncDirectories, freeBytes } from '../engine-directory.ts';
+import { canSyncDirectories, type FileOwner, freeBytes, openNewFile } from '../engine-directory.ts';
 import type { EngineFile, EngineFiles } from './engine-files.ts';
-
-const openFlags = { read: 'r', write: 'r+', create: 'wx+' } as const;
 
 /** A directory on the real disk. */
 export class DiskFiles implements EngineFiles {
   readonly directory: string;
+  readonly #owner: FileOwner | null;
 
-  constructor(directory: string) {
+  constructor(directory: string, owner: FileOwner | null = null) {
     this.directory = directory;
+    this.#owner = owner;
   }
 
   freeBytes(): number {
@@ -23,8 +23,10 @@ export class DiskFiles implements EngineFiles {
     return readdirSync(this.directory);
   }
 
-  open(name: string, mode: keyof typeof openFlags): EngineFile {
-    return new DiskFile(openSync(join(this.directory, name), openFlags[mode], 0o600));
+  open(name: string, mode: 'read' | 'write' | 'create'): EngineFile {
+    const file = join(this.directory, name);
+    if (mode === 'create') return new DiskFile(openNewFile(file, 'wx+', 0o600, this.#owner));
+    return new DiskFile(openSync(file, mode === 'read' ? 'r' : 'r+'));
   }
 
   async rename(from: string, to: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { DiskIndexFile } from '../disk-index-file.ts';
 import type { Engine, EngineBatch, EngineView, Fact, PositionedRecord, StoredRecord } from '../engine.ts';
-import { ensureDirectory } from '../engine-directory.ts';
+import { ensureDirectory, type FileOwner } from '../engine-directory.ts';
 import { diskFull, EngineError } from '../engine-error.ts';
 import type { IndexFile } from '../index-file.ts';
 import { readAheadMinDataBytes, readAheadMinRecords, ReadThread } from '../read-thread.ts';
@@ -43,9 +43,10 @@ export class SegmentEngine implements Engine {
   #closing: Promise<void> | null = null;
 
   /** Creates the directory if necessary. The caller keeps other processes out of it. Throws an EngineError. */
-  static open({ directory }: { readonly directory: string }): SegmentEngine {
-    ensureDirectory(directory);
-    return SegmentEngine.openOn(new DiskFiles(directory), new DiskIndexFile(directory));
+  static open(options: { readonly directory: string; readonly owner?: FileOwner | null }): SegmentEngine {
+    const { directory, owner } = options;
+    ensureDirectory(directory, owner);
+    return SegmentEngine.openOn(new DiskFiles(directory, owner), new DiskIndexFile(directory, owner));
   }
 
   /** Like `open`, on any disk. */

@@ -2,6 +2,7 @@ import { BackupError, BucketError, chainStartMs, clusterPrefix } from '@quorate/
 import { createSealer, keyIdOf, openBucket, readBackupKey } from '@quorate/backup/internal/node';
 import type { BackupMoment, BackupState } from '@quorate/protocol';
 import type { BackupOptions, BackupStatus, Logger } from '@quorate/replica';
+import type { StoreOwner } from '@quorate/storage/internal/owner';
 import type { ContinuousBackup } from '../../configuration/continuous-backup.ts';
 import { formatDuration } from '../../configuration/duration.ts';
 import { ServerError } from '../../server-error.ts';
@@ -19,10 +20,14 @@ export type MemberBackup = {
  * Reads the key and the credentials, and does not contact the bucket: one that is down must not keep a member from starting.
  * Rejects with a ServerError, `unusable-backup`.
  */
-export async function openMemberBackup(configured: ContinuousBackup, logger: Logger): Promise<MemberBackup> {
+export async function openMemberBackup(
+  configured: ContinuousBackup,
+  logger: Logger,
+  owner: StoreOwner | null = null,
+): Promise<MemberBackup> {
   const { retentionMs, uploadIntervalMs } = configured;
   const limits = uploadIntervalMs === undefined ? {} : { segmentEveryMs: uploadIntervalMs };
-  const { bucket, key } = await openParts(configured);
+  const { bucket, key } = await openParts(configured, owner);
   const { url } = bucket;
   const keyId = key === null ? '' : keyIdOf(key).toString('hex');
   const protection = key === null ? 'not encrypted' : `encrypted with the key ${keyId}`;
@@ -46,10 +51,10 @@ export async function openMemberBackup(configured: ContinuousBackup, logger: Log
   };
 }
 
-async function openParts({ url, keyFile, bucket }: ContinuousBackup) {
+async function openParts({ url, keyFile, bucket }: ContinuousBackup, owner: StoreOwner | null) {
   try {
     const key = keyFile === null ? null : await readBackupKey(keyFile);
-    return { key, bucket: await openBucket(url, { ...bucket, environment: process.env }) };
+    return { key, bucket: await openBucket(url, { ...bucket, environment: process.env }, owner) };
   } catch (error) {
     if (!(error instanceof BucketError) && !(error instanceof BackupError)) throw error;
     throw new ServerError('unusable-backup', `the continuous backup cannot start: ${error.message}`, error);

@@ -1,5 +1,6 @@
 import { openSource } from '@quorate/backup/internal/source';
 import type { FileSystem } from '@quorate/storage';
+import { diskOfStore } from '../../platform/disk-of-store.ts';
 import { createDirectory, type InitialMemberOptions, type RestoredBackup } from '../restore.ts';
 
 export type { RestoredBackup };
@@ -26,11 +27,12 @@ export type RestoreOptions = {
  * Rejects with a StorageError or a SnapshotError, and then leaves the directory empty, if the disk allows it.
  */
 export async function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
-  const { fileSystem, file: path, configuration } = options;
+  const { file: path, configuration } = options;
+  const fileSystem = diskOfStore(options.fileSystem, configuration.dataDir);
   const warn = (message: unknown): void => process.emitWarning(String(message), 'QuorateWarning');
   await using source = await openSource(
     { fileSystem, path },
     { progress: (portion) => options.progress(portion), warn },
   );
-  return await createDirectory(source, configuration, { ...options, warn });
+  return await createDirectory(source, configuration, { ...options, fileSystem, warn });
 }

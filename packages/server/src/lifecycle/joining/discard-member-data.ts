@@ -1,5 +1,6 @@
 import { DataDirectory } from '@quorate/storage';
 import { discardMember } from '@quorate/storage/internal';
+import { StoreOwner } from '@quorate/storage/internal/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { toServerError } from '../to-server-error.ts';
 
@@ -21,7 +22,7 @@ export async function ownerOf(dataDir: string): Promise<bigint | null> {
  */
 export async function discardMemberData(dataDir: string): Promise<void> {
   try {
-    await discardMember(new NodeFileSystem(), dataDir);
+    await discardMember(new NodeFileSystem(StoreOwner.of(dataDir)), dataDir);
   } catch (error) {
     throw toServerError(error);
   }

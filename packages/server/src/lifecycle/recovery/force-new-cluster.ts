@@ -14,6 +14,7 @@ import {
 import type { StoredIdentity } from '@quorate/storage/internal';
 import { ConfigurationError, MalformedValue } from '../../configuration/configuration-error.ts';
 import { parseAdvertisedUrl } from '../../configuration/network-address.ts';
+import { diskOfStore } from '../../platform/disk-of-store.ts';
 
 /** What an operator must know to confirm the recovery. */
 export type LostQuorum = {
@@ -50,7 +51,8 @@ export type ForcedCluster = LostQuorum & { readonly clusterId: bigint };
  * Resolves with null if `confirm` resolves to false. Rejects with a StorageError, or a ConfigurationError for a peer URL.
  */
 export async function forceNewCluster(options: ForceOptions): Promise<ForcedCluster | null> {
-  const { fileSystem, path, random, confirm } = options;
+  const { path, random, confirm } = options;
+  const fileSystem = diskOfStore(options.fileSystem, path);
   const peerUrls = options.peerUrls?.map(checkedUrl);
   const directory = await DataDirectory.open({ fileSystem, path, random, identity: expectFound(path) });
   try {
