@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { posix, win32 } from 'node:path';
 import { test } from 'node:test';
 import { toMemberId } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
@@ -8,7 +9,7 @@ import { StorageError } from './storage-error.ts';
 import { commands, entriesWrite, hardState } from './testing/log-fixture.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 import { MemoryFileSystem } from './testing/memory-file-system.ts';
-import { abandonRestore, hasUnfinishedRestore } from './unfinished-restore.ts';
+import { abandonRestore, hasUnfinishedRestore, plainPath } from './unfinished-restore.ts';
 import { WriteAheadLog } from './write-ahead-log.ts';
 
 const path = '/data';
@@ -84,6 +85,36 @@ test('a restore creates a missing directory whose path ends with a dot', async (
   await DataDirectory.create({ fileSystem, path: `${path}/./`, identity }, async () => undefined);
   assert.deepEqual(await fileSystem.list('/'), ['data']);
   assert((await fileSystem.list(path)).includes('identity.json'));
+});
+
+for (const end of ['/././', '//.//./', '/x/..', '/x/y/../.././', '/../data/', '/x/../../data/.']) {
+  test(`a restore creates a missing directory whose path ends with ${end}`, async () => {
+    const fileSystem = new MemoryFileSystem(new MemoryDisk({ random }));
+    await DataDirectory.create({ fileSystem, path: `${path}${end}`, identity }, async () => undefined);
+    assert.deepEqual(await fileSystem.list('/'), ['data']);
+    assert((await fileSystem.list(path)).includes('identity.json'));
+  });
+}
+
+test('a plain path ends with a name or is a root, and keeps what a link could change', async () => {
+  const fileSystem = new MemoryFileSystem(new MemoryDisk({ random }));
+  await createDirectories(fileSystem, '/link');
+  const posixPaths = {
+    '/./': '/',
+    './': '.',
+    './a/.': './a',
+    '/./a./': '/a.',
+    'a\\': 'a\\',
+    '/link/../a/': '/link/../a',
+  };
+  for (const [given, plain] of Object.entries(posixPaths))
+    assert.equal(await plainPath(fileSystem, given, posix), plain);
+  for (const end of ['\\', '\\\\', '\\.', '\\.\\', '/.\\./', '\\x\\..\\']) {
+    for (const plain of ['C:\\data', 'C:data', 'data', '\\\\server\\share\\data'])
+      assert.equal(await plainPath(fileSystem, `${plain}${end}`, win32), plain);
+  }
+  for (const root of ['C:\\', 'C:/', 'C:', '\\\\server\\share\\'])
+    assert.equal(await plainPath(fileSystem, root, win32), root);
 });
 
 test('a restore that fails leaves an empty directory empty, and an unfinished restore unfinished', async () => {

@@ -1,3 +1,4 @@
+import nodePath from 'node:path';
 import {
   createDirectories,
   listIfPresent,
@@ -35,8 +36,34 @@ export async function hasUnfinishedRestore(fileSystem: FileSystem, path: string)
 }
 
 /**
+ * The path without the separators and dots that hide the name of a missing directory, as in `C:\data\`, `data/././` or
+ * `data/x/..`. A `..` after an existing folder stays, because that folder may be a link.
+ */
+export async function plainPath(
+  fileSystem: FileSystem,
+  path: string,
+  paths: typeof nodePath.posix = nodePath,
+): Promise<string> {
+  const [parent, name] = [paths.dirname(path), paths.basename(path)];
+  if (parent === path || name === '') return path;
+  const above = await plainPath(fileSystem, parent, paths);
+  if (name === '.') return above;
+  if (name === '..' && (await isMissing(fileSystem, above))) return paths.dirname(above);
+  if (above === parent) return path.slice(0, path.lastIndexOf(name) + name.length);
+  return above === paths.parse(above).root ? `${above}${name}` : `${above}/${name}`;
+}
+
+/** A folder that cannot be listed may still be passed through. If not, whoever uses the path reports it. */
+async function isMissing(fileSystem: FileSystem, path: string): Promise<boolean> {
+  return fileSystem.list(path).then(
+    () => false,
+    (error: unknown) => diskErrorCode(error) === 'ENOENT',
+  );
+}
+
+/**
  * Creates a missing directory with the mark in it, in one atomic step, because a script may take an existing directory for a
- * restored one. Resolves to false if the directory exists.
+ * restored one. Resolves to false if the directory exists. `path` must be a `plainPath`.
  */
 export async function createMarkedDirectory(fileSystem: FileSystem, path: string): Promise<boolean> {
   if (await exists(fileSystem, path)) return false;

@@ -74,3 +74,17 @@ test('a restore removes what a killed one has left, and nothing else', async () 
   await assert.rejects(restoreAfter(...leftovers), { code: 'not-empty' });
   assert.ok((await readdir(directory.path)).includes('quorate-scratch-aQWzKg'));
 });
+
+test('a restore that fails removes the directory that it has created, however its path is spelt', async () => {
+  await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
+  const { fileSystem } = await diskWith({ '/db': realSnapshot('3.7') });
+  const observer = { progress: () => undefined, warn: () => undefined };
+  await using source = await openSource({ fileSystem, path: '/db' }, observer);
+  Object.assign(source, { content: () => assert.fail('unreadable') });
+  for (const end of ['/././', '/x/..']) {
+    const flags = [`--data-dir=${directory.path}/data${end}`];
+    const { configuration } = parseConfiguration({ flags, environment: {}, readFile: () => assert.fail() });
+    await assert.rejects(restore(source, configuration, { ...observer, bumpRevision: 0 }), /unreadable/);
+    assert.deepEqual(await readdir(directory.path), []);
+  }
+});

@@ -14,6 +14,7 @@ import {
   StorageError,
   WriteAheadLog,
 } from '@quorate/storage';
+import { plainPath } from '@quorate/storage/internal';
 import { StoreOwner } from '@quorate/storage/internal/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { bootstrapConfiguration } from '../configuration/cluster-identity.ts';
@@ -60,7 +61,7 @@ export async function restore(
   configuration: ServerConfiguration,
   options: Pick<Restoration, 'bumpRevision' | 'warn'> & { readonly dns?: Dns },
 ): Promise<RestoredBackup> {
-  const { dataDir, name, discovery, initialClusterState } = configuration;
+  const { name, discovery, initialClusterState } = configuration;
   const parts = { dns: options.dns ?? new SystemDns(), clock: new SystemClock(), signal: undefined };
   const initialMember =
     discovery === null
@@ -76,11 +77,12 @@ export async function restore(
       `${name} is configured to join, but now bootstraps a cluster of ${initialMembers}: start the others with that same list and without data`,
     );
   }
+  const dataDir = await plainPath(new NodeFileSystem(), configuration.dataDir);
   const isNew = !existsSync(dataDir);
   try {
     const host = { fileSystem: new NodeFileSystem(StoreOwner.of(dataDir)), random: new SystemRandom() };
     await clearKilledRestore(host.fileSystem, dataDir);
-    return await createDirectory(source, initialMember, { ...options, ...host });
+    return await createDirectory(source, { ...initialMember, dataDir }, { ...options, ...host });
   } catch (error) {
     // The state of a moment may have been built in the directory.
     if (source.kind === 'moment') await source[Symbol.asyncDispose]();

@@ -1,5 +1,6 @@
 import { openSource } from '@quorate/backup/internal/source';
 import type { FileSystem } from '@quorate/storage';
+import { plainPath } from '@quorate/storage/internal';
 import { diskOfStore } from '../../platform/disk-of-store.ts';
 import { createDirectory, type InitialMemberOptions, type RestoredBackup } from '../restore.ts';
 
@@ -28,7 +29,10 @@ export type RestoreOptions = {
  */
 export async function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
   const { file: path, configuration } = options;
-  const fileSystem = diskOfStore(options.fileSystem, configuration.dataDir);
+  const fileSystem = diskOfStore(
+    options.fileSystem,
+    await plainPath(options.fileSystem, configuration.dataDir),
+  );
   const warn = (message: unknown): void => process.emitWarning(String(message), 'QuorateWarning');
   await using source = await openSource(
     { fileSystem, path },
