@@ -21,6 +21,7 @@ export const costlyFiles: readonly string[] = [
   'packages/cli/src/command-line/position/position.test.ts',
   'packages/cli/src/command-line/undo/expiring-keys.test.ts',
   'packages/cli/src/embedded/local-client.test.ts',
+  'packages/cli/src/embedded/new-history.test.ts',
   'packages/cli/src/embedded/open-member.test.ts',
   'packages/cli/src/embedded/root-host.test.ts',
   'packages/cli/src/embedded/start-empty.test.ts',

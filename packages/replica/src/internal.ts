@@ -3,6 +3,7 @@ export { LoadShedder } from './load-shedder.ts';
 export { CleanupStack } from './cleanup-stack.ts';
 export { LargestPrefixes } from './integrity/largest-prefixes.ts';
 export { defaultVersionPolicy } from './options/version-policy.ts';
+export type { HistoryObserver } from './options/backup-options.ts';
 export type { ChainCheck } from './shipper/chain-check.ts';
 export { Rotation } from './reads/rotation.ts';
 export { defaultRetention, type RetentionPolicy } from './options/history-options.ts';
@@ -13,11 +14,13 @@ export { defaultStartLimits, mustBeAdded } from './membership/start/decide-start
 export { isFalseStart } from './membership/start/false-start.ts';
 export {
   type BackupQuery,
+  describeBackup,
   emptyRevision,
   isOfInitialMembers,
   type OwnBackup,
 } from './membership/start/own-backup.ts';
 export { runStart, type StartPeers } from './membership/start/run-start.ts';
+export { searchBucket } from './membership/start/search-bucket.ts';
 export type { Joined, StartLimits, StartOutcome, StartSettings } from './membership/start/start-facts.ts';
 export type { MachineTime, RenewalFile } from './options/renewal-file.ts';
 export { sleep } from './pause.ts';

@@ -26,8 +26,8 @@ export function memberLogger(
 }
 
 /**
- * A program without a logger must still learn that its backup fails, and that its data is not served because the start waits for
- * others. An empty member waits at an ordinary first start, which deserves no warning.
+ * A program without a logger must still learn that its backup fails or is of a new history, and that its data is not served
+ * because the start waits for others. An empty member waits at an ordinary first start, which deserves no warning.
  */
 function processWarnings(
   words: OptionWords,
@@ -36,7 +36,7 @@ function processWarnings(
 ): Logger {
   const warn: Logger[Level] = (fields, message) => {
     const isWait = member.hasData && Reflect.get(fields, 'standing') === 'joining';
-    if (isWait || (member.hasBackup && isOfBackup))
+    if (isWait || (member.hasBackup && isOfBackup) || Reflect.get(fields, 'code') === 'new-history')
       warnOnce(words.text(adviceOfLine(fields, message)), isWait ? 'QUORATE_WAITING' : 'QUORATE_BACKUP');
   };
   return loggerOf(

@@ -11,7 +11,15 @@ export type BackupOptions = {
   readonly logger?: Logger;
   /** Default: `defaultBackupLimits`. */
   readonly limits?: Partial<BackupLimits>;
+  /** @internal */
+  readonly historyObserver?: HistoryObserver;
 };
+
+/** Learns that the backup gets a history which it did not have. */
+export interface HistoryObserver {
+  /** The leader begins the first chain of its history, which is named by `startMs`. Never rejects. */
+  beginsHistory(startMs: number): Promise<void>;
+}
 
 /** The rhythm of a continuous backup, and the most that it may cost. */
 export type BackupLimits = {

@@ -1,3 +1,4 @@
+import { chainStartMs } from '@quorate/backup/internal';
 import { logClockOf } from '@quorate/kv/internal';
 import { advice, adviceOf, logged } from '@quorate/protocol/internal';
 import type { MonotonicMs } from '@quorate/raft';
@@ -31,6 +32,8 @@ import { WriteTimes } from './write-times.ts';
 const idleBacklogRatio = 1 / 16;
 /** A member that stops this soon after it has led uploads its rest. */
 const handoverMaxMs = 10_000;
+/** The first chain of a history waits so long for its observer, so that a program which ends at once still gets a warning. */
+const observerMaxMs = 1_000;
 
 /**
  * Keeps the continuous backup (DESIGN.md, "Continuous backup"). The leader uploads. The others look now and then how far it has
@@ -408,8 +411,9 @@ export class Shipper implements Feature {
   /** Begins a chain at the applied entry. Its segments do not wait for its first snapshot. */
   async #begin(attempt: Attempt): Promise<void> {
     const { store, clock, random, options, electionTimeoutMs } = this.#driver;
-    const { bucket } = this.#options;
-    const newest = (await listChains(bucket, options.clusterId, attempt)).at(-1);
+    const { bucket, historyObserver } = this.#options;
+    const listed = await listChains(bucket, options.clusterId, attempt);
+    const newest = listed.at(-1);
     await this.#wallClock.refresh();
     await new Succession(this.#driver, this.#options).announce(attempt);
     // A deposed leader must not begin a chain, which would seem to be the newest.
@@ -453,6 +457,10 @@ export class Shipper implements Feature {
         { chain, index },
         `${message}, because it cannot show that an earlier chain there is its own. Such chains are never removed`,
       );
+    if (historyObserver !== undefined && listed.every((other) => this.#timelines.isOfOther(other))) {
+      await waitAtMost(clock, observerMaxMs, historyObserver.beginsHistory(chainStartMs(chain)));
+      attempt.progressed();
+    }
     await this.#recordTimeline(begun, attempt);
   }
 

@@ -78,6 +78,7 @@ export class BootstrapGuard {
   #timer: Timer | null = null;
   #startedMs = 0;
   #areInitialMembersRecorded = false;
+  #hasBootstrapped = false;
   #note: BootstrapNote | null = null;
   #found: OwnBackup | null = null;
   #member: Member | null = null;
@@ -115,6 +116,7 @@ export class BootstrapGuard {
       const message = advice`could not see whether ${source} has a backup of this cluster, and looks again after the start (${setting('wait-for-backup')} would wait instead): ${reason}`;
       this.options.logger.warn(...logged({}, message));
     }
+    this.#hasBootstrapped = true;
     if (passed.length > 0) this.#note = this.#newNote(passed);
   }
 
@@ -135,6 +137,12 @@ export class BootstrapGuard {
     }
     this.#startedMs = clock.monotonicMs();
     this.#timer = clock.setTimer(0, () => void this.#round(member));
+  }
+
+  /** Whether an older history in this source has been judged already, or is this guard's to report. Call it after `watch`. */
+  covers(option: BackupSource['option']): boolean {
+    if (this.#hasBootstrapped || (this.#member !== null && isAccepted(this.#member))) return true;
+    return this.#note !== null && (option === 'backup-dir' || this.#note.watchesBucket);
   }
 
   concerns(): readonly diagnostics.Concern[] {

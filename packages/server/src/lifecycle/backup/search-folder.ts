@@ -9,12 +9,46 @@ import {
   type BackupQuery,
 } from '@quorate/replica/internal';
 
+/** A snapshot of the initial members' cluster. `historyId` is undefined below cluster version 5. */
+type Found = { readonly backup: OwnBackup; readonly historyId: bigint | undefined };
+
 /** Looks for the newest snapshot of the initial members' cluster in a `backup-dir`. Rejects if the folder cannot be read. */
 export async function searchFolder(
   fileSystem: FileSystem,
   directory: string,
   search: BackupQuery,
 ): Promise<OwnBackup | null> {
+  for await (const { backup, historyId } of snapshotsIn(fileSystem, directory, search)) {
+    const isOwn = historyId !== undefined && historyId === search.running?.historyId;
+    if (backup.revision > emptyRevision && !isOwn) return backup;
+  }
+  return null;
+}
+
+/**
+ * Like `searchFolder`, but it finds only a snapshot whose id proves another history, and only if the running history has none
+ * in the folder yet.
+ */
+export async function searchOlderHistory(
+  fileSystem: FileSystem,
+  directory: string,
+  { running, ...search }: BackupQuery,
+): Promise<OwnBackup | null> {
+  let older: OwnBackup | null = null;
+  for await (const { backup, historyId } of snapshotsIn(fileSystem, directory, search)) {
+    if (historyId === undefined) continue;
+    if (historyId === running?.historyId) return null;
+    if (backup.revision > emptyRevision) older ??= backup;
+  }
+  return older;
+}
+
+/** The newest comes first. */
+async function* snapshotsIn(
+  fileSystem: FileSystem,
+  directory: string,
+  search: BackupQuery,
+): AsyncGenerator<Found, void> {
   const { running, signal } = search;
   const files = ((await listIfDirectory(fileSystem, directory)) ?? [])
     .filter((name) => /^[^.].*\.snapshot$/.test(name))
@@ -26,16 +60,15 @@ export async function searchFolder(
     signal.throwIfAborted();
     search.answered?.();
     const found = await examine(fileSystem, resolve(directory, name), search);
-    if (found !== null) return found;
+    if (found !== null) yield found;
   }
-  return null;
 }
 
 async function examine(
   fileSystem: FileSystem,
   path: string,
-  { initialMembers, running }: BackupQuery,
-): Promise<OwnBackup | null> {
+  { initialMembers }: BackupQuery,
+): Promise<Found | null> {
   const file = await openBackupFile(fileSystem, path).catch((error: unknown) => {
     // Nothing can be restored from such a file, and nothing says whose it is.
     if (error instanceof StorageError && error.code === 'damaged') return null;
@@ -44,10 +77,10 @@ async function examine(
   if (file === null) return null;
   try {
     const head = isOfInitialMembers(file.header, initialMembers) ? await readFileHead(file) : null;
-    if (head === null || head.revision <= emptyRevision) return null;
-    if (head.historyId !== undefined && head.historyId === running?.historyId) return null;
+    if (head === null) return null;
+    const { revision, historyId } = head;
     const { clusterId } = file.header;
-    return { kind: 'file', source: path, clusterId, revision: head.revision, isShared: false };
+    return { backup: { kind: 'file', source: path, clusterId, revision, isShared: false }, historyId };
   } finally {
     await file.close();
   }
