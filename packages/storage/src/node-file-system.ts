@@ -33,7 +33,9 @@ const openFlags = {
 export class NodeFileSystem implements FileSystem {
   readonly #owner: StoreOwner | null;
 
+  constructor();
   /** @internal `owner` gets all that is created. */
+  constructor(owner: StoreOwner | null);
   constructor(owner: StoreOwner | null = null) {
     this.#owner = owner;
   }
