@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { QuorateClient } from '@quorate/client';
+import { FakeMember, inTestNamespace } from '@quorate/client/testing';
 import { KeySpace } from './key-space.ts';
 import { startMember } from './testing/test-member.ts';
 
@@ -83,4 +85,15 @@ test('of items with the same name the last one counts, and missing ones are no e
   assert.deepEqual(await space.deleteMany(['a', 'a', 'none']), new Set(['a']));
   assert.equal((await space.putIf(0, { name: 'c', value: '1', ttlMs: hourMs })) !== null, true);
   assert.equal(await space.putIf(0, { name: 'c', value: '2', ttlMs: hourMs }), null);
+});
+
+test('clear halves a page of keys that is too large', async (context) => {
+  const member = await FakeMember.start();
+  context.after(() => member.stop());
+  await using root = new QuorateClient({ endpoints: member.endpoint, responseMaxBytes: 5_000 });
+  const limited = inTestNamespace(root);
+  const space = new KeySpace(limited, 'long/', standingClock);
+  await limited.putMany(Array.from({ length: 20 }, (_, n) => [`long/${n}${'x'.repeat(1_000)}`, '']));
+  await space.clear('');
+  assert.equal(await space.count(), 0);
 });

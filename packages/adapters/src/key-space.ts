@@ -7,7 +7,7 @@ import {
   type QuorateClient,
   transactionOperationsMax,
 } from '@quorate/client';
-import type { NameList } from '@quorate/client/internal';
+import { type NameList, readFittingPage } from '@quorate/client/internal';
 import { type Reservation, reserve } from './reservation.ts';
 import { type LeaseClock, SharedLeases } from './shared-leases.ts';
 import { inSteps, type Step } from './steps.ts';
@@ -222,8 +222,12 @@ export class KeySpace {
     const to = this.#bounds(start).rangeEnd;
     // Go on behind what is deleted, because a search from the beginning would pass by it.
     let from: Uint8Array = Buffer.from(this.#prefix + start);
+    let pageSize = pageKeys;
     for (let more = true; more; ) {
-      const page = await this.#client.rangePage({ from, to }, { limit: pageKeys, keysOnly: true });
+      const { page, limit } = await readFittingPage(pageSize, (limit) =>
+        this.#client.rangePage({ from, to }, { limit, keysOnly: true }),
+      );
+      pageSize = limit;
       for (const part of partsOf(page.items, deletionKeys)) {
         const last = part.slice(-1).map(({ key }) => key);
         const next = Buffer.concat([...last, Uint8Array.of(0)]);

@@ -120,6 +120,45 @@ test('pages shrink when an answer is too large', async (context) => {
   await assert.rejects(client.rangePage({ prefix: 'k' }), { code: 'response-too-large' });
 });
 
+test('lists, live maps, transactions and a chunked getMany halve a page that the member refuses', async (context) => {
+  const { client, member } = await start(context);
+  const keys = ['k1', 'k2', 'k3'];
+  await client.putMany(keys.map((key) => [key, '1']));
+  const details = 'quorate: the answer is too large; ask for less with a limit, or for keys only';
+  const refusal = { kind: 'status', code: 8, details } as const;
+  const countOf = async (entries: AsyncIterable<unknown>) => (await Array.fromAsync(entries)).length;
+  for (const read of [
+    () => countOf(client.range({ prefix: 'k' })),
+    () => countOf(client.values('k').list()),
+    () => client.transact((tx) => countOf(tx.range({ prefix: 'k' }))),
+    async () => (await client.getMany(keys, { chunked: true })).length,
+    async () => {
+      // Its first request reads only one key.
+      member.faults.unshift({ kind: 'wait', until: Promise.resolve() });
+      member.tellsWatches = true;
+      await using live = await client.liveMap('k');
+      return live.current.size;
+    },
+  ]) {
+    member.faults.push(refusal, refusal);
+    assert.equal(await read(), 3);
+    assert.deepEqual(member.faults, []);
+  }
+  member.faults.push(refusal);
+  await assert.rejects(client.getMany(keys), { code: 'answer-too-large' });
+});
+
+test('a large conditional put with a TTL has the outcome unknown if its lease cannot be read', async (context) => {
+  const { client, member } = await start(context);
+  member.faultyMethods = new Set(['Range']);
+  member.faults.push({ kind: 'status', code: 7, details: 'etcdserver: permission denied', outcome: 'none' });
+  await assert.rejects(client.put('a', 'x'.repeat(70_000), { ifRevision: 0, ttlSeconds: 3_600 }), {
+    code: 'permission-denied',
+    outcome: 'unknown',
+  });
+  assert.equal((await client.get('a'))?.value.length, 70_000);
+});
+
 test('rangePage supports every option of the API', async (context) => {
   const { client } = await start(context);
   await client.put('a', '3');

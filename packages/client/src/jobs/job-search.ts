@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { browseService, type ListEntry, ListRequest } from '@quorate/protocol/internal';
+import { readFittingPage } from '@quorate/protocol/internal/pages';
 import { type CallerOwner, getCaller } from '../administration/cluster-report.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { jobsPrefix } from './job-records.ts';
@@ -15,6 +16,7 @@ export type JobSearch = {
 /** A member looks at 100,000 keys for each request, and one of an earlier release at 1,000. */
 const requestsMax = 200;
 const jobsMax = 10_000;
+const pageKeys = 1_000;
 const definitionKey = new RegExp(`^(.+)${jobsPrefix}([^/]+)/job$`, 's');
 const definitionStart = '{"expression":';
 
@@ -28,9 +30,13 @@ export async function searchJobs(client: CallerOwner): Promise<JobSearch> {
   const search = { rangeEnd: all, suffix: Buffer.from('/job'), previewBytes: definitionStart.length };
   const jobs: FoundJob[] = [];
   let key: Uint8Array = all;
+  let pageSize = pageKeys;
   try {
     for (let requests = 0; key.length > 0 && requests < requestsMax && jobs.length < jobsMax; requests += 1) {
-      const page = await caller.read(browseService.methods.list, ListRequest.create({ ...search, key }), {});
+      const { page, limit } = await readFittingPage(pageSize, (limit) =>
+        caller.read(browseService.methods.list, ListRequest.create({ ...search, key, limit }), {}),
+      );
+      pageSize = limit;
       jobs.push(...page.entries.flatMap(jobOf));
       key = page.next;
     }

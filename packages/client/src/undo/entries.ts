@@ -1,4 +1,4 @@
-import { codeOf } from '@quorate/protocol/internal/realms';
+import { readFittingPage } from '@quorate/protocol/internal/pages';
 import type { CallOptions } from '../calls/call-options.ts';
 import { type Clock, systemClock } from '../clock.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -41,23 +41,14 @@ export function pagesAt({ client, call }: Cluster, revision: number): ReadPage {
 /** The entries with a prefix. Only one page is in memory, whose size follows from that of the page before. */
 export async function* entriesOf(read: ReadPage, prefix: Uint8Array): AsyncGenerator<Entry, void> {
   let rest = rangeOf(prefix);
-  for (let limit = 8; ; ) {
-    const answer = await read(rest, limit).catch((error: unknown) => {
-      // The store of a backup has the same code in another class of errors.
-      const code = codeOf(error);
-      if (limit > 1 && (code === 'response-too-large' || code === 'answer-too-large')) return null;
-      throw error;
-    });
-    if (answer === null) {
-      limit = Math.ceil(limit / 8);
-      continue;
-    }
+  for (let wanted = 8; ; ) {
+    const { page: answer, limit } = await readFittingPage(wanted, (limit) => read(rest, limit));
     yield* answer.items;
     const last = answer.items.at(-1);
     if (!answer.more || last === undefined) return;
     rest = { ...rest, from: Buffer.concat([last.key, Uint8Array.of(0)]) };
     const bytes = answer.items.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-    limit = Math.min(page.keysMax, limit * 4, Math.ceil((limit * page.bytes) / bytes));
+    wanted = Math.min(page.keysMax, limit * 4, Math.ceil((limit * page.bytes) / bytes));
   }
 }
 

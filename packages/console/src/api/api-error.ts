@@ -20,6 +20,11 @@ export class ApiError extends Error {
   }
 }
 
+/** Whether the member refused a call because the answer would be too large. Overload has the same status. */
+export function isAnswerTooLarge(error: unknown): boolean {
+  return error instanceof ApiError && error.message.includes('quorate: the answer is too large');
+}
+
 /** A stream behind a balancer was given up after its `quietMaxMs`. Nothing need be wrong. */
 export class QuietStreamError extends Error {
   override readonly name = 'QuietStreamError';

@@ -6,6 +6,7 @@ import {
   QuorateError,
   type WatchEvent,
 } from '@quorate/client';
+import { readFittingPage } from '@quorate/protocol/internal/pages';
 import { CliError } from '../cli-error.ts';
 import { exitCodeOf, exitCodes } from '../exit-code.ts';
 
@@ -86,23 +87,16 @@ export class ClusterReader {
   /** All keys at a revision, in order. Only one page is in memory, whose size follows from that of the page before. */
   async *keys(revision: number): AsyncGenerator<KeyValue, void> {
     let from: Uint8Array = Uint8Array.of(0);
-    for (let limit = 8; ; ) {
-      const answer = await this.read((client, call) =>
-        client.rangePage({ from }, { revision, limit, ...call }).catch((error: unknown) => {
-          if (limit > 1 && hasCode(error, 'response-too-large', 'answer-too-large')) return null;
-          throw error;
-        }),
+    for (let wanted = 8; ; ) {
+      const { page: answer, limit } = await this.read((client, call) =>
+        readFittingPage(wanted, (limit) => client.rangePage({ from }, { revision, limit, ...call })),
       );
-      if (answer === null) {
-        limit = Math.ceil(limit / 8);
-        continue;
-      }
       yield* answer.items;
       const last = answer.items.at(-1);
       if (!answer.more || last === undefined) return;
       from = Buffer.concat([last.key, Uint8Array.of(0)]);
       const bytes = answer.items.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-      limit = Math.min(page.keysMax, limit * 4, Math.ceil((limit * page.bytes) / bytes));
+      wanted = Math.min(page.keysMax, limit * 4, Math.ceil((limit * page.bytes) / bytes));
     }
   }
 

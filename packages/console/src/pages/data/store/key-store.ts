@@ -1,4 +1,6 @@
+import { readFittingPage } from '@quorate/protocol/internal/pages';
 import type { Api } from '../../../api/api.ts';
+import { isAnswerTooLarge } from '../../../api/api-error.ts';
 import { bytesOf, numberOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
 import type { Key } from './key.ts';
@@ -171,10 +173,10 @@ export class KeyStore {
       ...wireRange(keys),
       separator: btoa(options.separator),
       prefix_length: options.prefix.length,
-      limit: options.limit,
       preview_bytes: options.previewBytes,
     };
-    const { entries = [], next } = await this.#api.call(list, request, signal);
+    const read = (limit: number) => this.#api.call(list, { ...request, limit }, signal);
+    const { entries = [], next } = (await readFittingPage(options.limit, read, isAnswerTooLarge)).page;
     const items = entries.map(({ key, is_folder = false, mod_revision, version, preview }) => ({
       key: atob(key),
       isFolder: is_folder,
@@ -202,7 +204,8 @@ export class KeyStore {
 
   /** Lists keys that were deleted, but can still be read. */
   async deleted(keys: KeyRange, limit: number, signal?: AbortSignal): Promise<Listing<DeletedKey>> {
-    const { keys: found = [], next } = await this.#api.call(deleted, { ...wireRange(keys), limit }, signal);
+    const read = (limit: number) => this.#api.call(deleted, { ...wireRange(keys), limit }, signal);
+    const { keys: found = [], next } = (await readFittingPage(limit, read, isAnswerTooLarge)).page;
     const items = found.map((each) => ({
       key: atob(each.key),
       deletedRevision: numberOf(each.deleted_revision),

@@ -1,4 +1,6 @@
+import { readFittingPage } from '@quorate/protocol/internal/pages';
 import type { Api } from '../../../api/api.ts';
+import { isAnswerTooLarge } from '../../../api/api-error.ts';
 import { method } from '../../../api/method.ts';
 import type { Key } from '../store/key.ts';
 import { type Entry, entryOf, type RawEntry } from '../store/key-store.ts';
@@ -33,10 +35,19 @@ export async function readRaw(
   signal: AbortSignal,
 ): Promise<readonly (RawEntry | null)[]> {
   const found: (RawEntry | null)[] = [];
-  for (let start = 0; start < keys.length; start += stepMaxKeys) {
-    const success = keys.slice(start, start + stepMaxKeys).map((key) => ({ request_range: { key } }));
-    const { responses = [] } = await api.call(txn, { success }, signal);
-    for (const { response_range } of responses) found.push(response_range?.kvs?.[0] ?? null);
+  let start = 0;
+  const read = (limit: number): Promise<Response> => {
+    const success = keys.slice(start, start + limit).map((key) => ({ request_range: { key } }));
+    return api.call(txn, { success }, signal);
+  };
+  for (let size = stepMaxKeys; start < keys.length; start += size) {
+    const { page, limit } = await readFittingPage(
+      Math.min(size, keys.length - start),
+      read,
+      isAnswerTooLarge,
+    );
+    size = limit;
+    for (const { response_range } of page.responses ?? []) found.push(response_range?.kvs?.[0] ?? null);
   }
   return found;
 }
