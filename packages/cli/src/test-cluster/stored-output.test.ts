@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import test from 'node:test';
 import type { QuorateClient, StandardSchema, Values } from '@quorate/client';
+import { warningsOf } from '@quorate/client/testing';
 import { type } from 'arktype';
 import { openTestCluster } from 'quorate/testing';
 import * as v from 'valibot';
@@ -254,4 +255,131 @@ test('an output whose state is in private fields is refused, because JSON would 
   await assert.rejects(cluster.client.values('', schema, output).put('a', { value: 5 }), {
     code: 'invalid-value',
   });
+});
+
+test('a field that only the second parse adds is refused', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const schema = z
+    .object({ isSeen: z.boolean().optional() })
+    .transform(({ isSeen }) => (isSeen ? { isSeen, isRepeated: true } : { isSeen: true }));
+  await assert.rejects(cluster.client.values('', schema, output).put('k', {}), {
+    code: 'invalid-value',
+    message: /again changes "isRepeated"/,
+  });
+});
+
+test('every write refuses an invalid Date at any depth, but a view that stores the input does not', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  const at = new Date(Number.NaN);
+  const nullable = z.object({ at: z.coerce.date().nullable() });
+  for (const [schema, given] of [
+    [z.coerce.date(), at],
+    [z.object({ at: z.coerce.date() }), { at }],
+    [nullable, { at }],
+    [z.object({ days: z.array(z.array(z.coerce.date())) }), { days: [[new Date(0), at]] }],
+    [nullable, { toJSON: () => ({ at }) }],
+    [nullable, { at, toJSON: () => ({ at: at.toJSON() }) }],
+  ] as [StandardSchema, unknown][]) {
+    for (const write of Object.values(writes)) {
+      await assert.rejects(write(client.values('', schema, output), 'k', given, client), {
+        code: 'invalid-value',
+        message: /is an invalid Date/,
+      });
+    }
+  }
+  assert.equal(await client.get('k'), null);
+  await client.values('', nullable).put('k', { at });
+  assert.deepEqual(await client.values('').get('k'), { at: null });
+});
+
+/** An instance with these fields, whose `toJSON` returns what `show` makes of them. */
+function instance(fields: object, show: (fields: never) => unknown): object {
+  return Object.assign(
+    Object.create({
+      toJSON() {
+        return show(this as never);
+      },
+    }),
+    fields,
+  );
+}
+
+test('a field that toJSON hides or masks is named in one warning, without its value', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const loose = z.looseObject({});
+  const making = (show: (fields: never) => unknown) => loose.transform((fields) => instance(fields, show));
+  const named = ({ name }) => ({ name });
+  const masked = z.string().transform((text) => instance({ text }, () => '***'));
+  const cases: [name: string, StandardSchema, given: object][] = [
+    ['hash', making(named), { name: 'a', hash: 's3cret' }],
+    ['_salt', making(named), { name: 'a', _salt: 's3cret' }],
+    ['codes', making(named), { name: 'a', codes: ['s3cret'] }],
+    ['card', making(() => ({ card: '****' })), { card: 's3cret' }],
+    ['login.pin', making(({ login }) => ({ login: named(login) })), { login: { name: 'a', pin: 's3cret' } }],
+    [
+      'users.0.otp',
+      z.object({ users: z.array(making(named)) }),
+      { users: [{ otp: 's3cret' }, { otp: 's3cret' }] },
+    ],
+    ['token.text', z.object({ token: masked }), { token: 's3cret' }],
+    // Here the field is lost before the schema sees it.
+    ['given', making(named), instance({ name: 'a', given: 's3cret' }, named)],
+    ['born', loose, instance({ name: 'a', born: new Date(0) }, named)],
+    ['key.raw', loose, { key: instance({ raw: 's3cret' }, () => '***') }],
+  ];
+  for (const [name, schema, given] of cases) {
+    const view = cluster.client.values('', schema, output);
+    const warnings = await warningsOf(async () => {
+      for (const key of ['first', 'second']) await view.put(`${name} ${key}`, given);
+    });
+    assert.equal(warnings.length, 1, name);
+    assert.ok(warnings[0].includes(`without "${name}",`), warnings[0]);
+    assert.doesNotMatch(warnings[0], /s3cret/);
+    assert.notEqual(await view.get(`${name} second`), undefined);
+  }
+});
+
+test('dates, URLs, decimals, bytes and fields that the schema rebuilds cause no warning', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const decimal = (source: string) =>
+    instance({ source, digits: [Number(source)] }, ({ digits }) => String(digits[0]));
+  const day = (source: string) =>
+    instance({ _source: source, at: new Date(source) }, ({ at }) => at.toJSON());
+  const tree = ({ name }: { name: string }) => {
+    const node = instance({ name, size: BigInt(name.length), index: new Map([[name, 1]]), run() {} }, () => ({
+      name,
+    }));
+    Object.defineProperty(node, 'lazy', { enumerable: true, get: () => assert.fail('a getter ran') });
+    return Object.assign(node, { root: node });
+  };
+  const schema = z.object({
+    at: z.coerce.date(),
+    url: z.string().transform((text) => new URL(text)),
+    price: z.string().transform(decimal),
+    day: z.string().transform(day),
+    bytes: z.any().transform(({ data }) => Buffer.from(data)),
+    tree: z.object({ name: z.string() }).transform(tree),
+    plain: z.object({ name: z.string().trim(), at: z.string(), url: z.string(), price: z.string() }),
+  });
+  const [at, url] = [new Date(5), new URL('http://a')];
+  const plain = instance({ _name: ' a ', at, url, price: decimal('1.50') }, ({ _name, ...rest }) => ({
+    ...rest,
+    name: _name,
+  }));
+  const given = {
+    at,
+    url,
+    price: '1.50',
+    day: '2030-01-01',
+    bytes: Buffer.from('a'),
+    tree: { name: 'a' },
+    plain,
+  };
+  const view = cluster.client.values('', schema, output);
+  const warnings = await warningsOf(async () => {
+    await view.put('k', given as never);
+    await view.update('k', (old) => old as never);
+  });
+  assert.deepEqual(warnings, []);
 });
