@@ -84,3 +84,10 @@ test('doctor reports a risky configuration, which the member mentions only at it
   const { stdout } = await run(member.clientUrls, 'doctor');
   assert.match(stdout, /^log +risky +warning .*backup-dir.* is inside/m);
 });
+
+test('doctor does not advise "member add" for a member that nobody can join', async () => {
+  await using member = await open('lone');
+  const { stdout } = await run(member.clientUrls, 'doctor');
+  assert.match(stdout, /Grow from one member to three/);
+  assert.doesNotMatch(stdout, /member add/);
+});

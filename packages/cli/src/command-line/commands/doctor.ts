@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
 import { explainNoSpace } from '../connection/largest-prefixes.ts';
+import { lacksClientAddress } from '../connection/located-member.ts';
 import type { Context } from '../context.ts';
 import { checkCluster, checkLeader } from '../doctor/cluster-checks.ts';
 import { doctorLimits, type ExaminedMember, type Finding } from '../doctor/examination.ts';
@@ -72,7 +73,10 @@ async function examine(survey: Survey, probe: ServiceProbe, call: CallOptions) {
   const { members, others } = await survey.all((client, endpoint) => client.diagnose(endpoint, call));
   const leaders = members.flatMap(({ status }) => (status?.isLeader === true ? status.commitIndex : []));
   const committed = leaders.length === 0 ? 0 : Math.min(...leaders);
-  const voters = members.filter(({ member, status }) => !member.isLearner && status !== null);
+  const voters = members.filter(
+    ({ member, status, endpoint }) =>
+      !member.isLearner && (status !== null || (endpoint === null && lacksClientAddress(member))),
+  );
   const services = await probe.all(voters, members);
   const examined = members.map(async ({ detail, ...member }): Promise<ExaminedMember> => {
     // Under load, a member seems to lag if it merely answered before the leader.

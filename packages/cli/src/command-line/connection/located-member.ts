@@ -41,6 +41,11 @@ export async function locateMembers(
     .toSorted((left, right) => left.name.localeCompare(right.name));
 }
 
+/** Whether the member advertises no address for clients on other hosts. Embedded members need none. */
+export function lacksClientAddress({ clientUrls }: ClusterMember): boolean {
+  return clientUrls.every(isSocket);
+}
+
 function reasonForSilence({ clientUrls }: ClusterMember): string {
   if (clientUrls.length === 0)
     return 'the cluster does not know its client URLs: it has none, has never started, or has not reached the other members yet';

@@ -2,7 +2,14 @@ import type { Alarm } from '@quorate/client';
 import { alarmAdvice, backupFindings, silentAlarmAdvice } from '@quorate/protocol/internal/findings';
 import { counted, formatId } from '../format/units.ts';
 import { checkSettings, checkSharedBackup } from './agreement-checks.ts';
-import { Check, type ExaminedMember, type Finding, partiesBy } from './examination.ts';
+import {
+  answerToPeers,
+  Check,
+  type ExaminedMember,
+  type Finding,
+  partiesBy,
+  runsUnasked,
+} from './examination.ts';
 import { checkHistory } from './history-check.ts';
 import { checkIdentity } from './identity-check.ts';
 import { waitingAdvice } from './running-advice.ts';
@@ -48,12 +55,14 @@ export function checkLeader(members: readonly ExaminedMember[]): Finding {
   const leaders = members.filter(({ status }) => status?.isLeader === true);
   const [leader, second] = leaders;
   if (leader === undefined) {
-    // At an address that members share, any of them answers for the leader.
+    // At an address that members share, any of them answers for the leader. The leader may also have no address.
     const followed = new Set(members.map(({ status }) => status?.leader));
-    const hidden = members.find(
-      ({ member, status, service }) =>
-        followed.has(member.id) && status?.memberId !== member.id && service?.kind === 'serves',
-    );
+    const hidden = members.find((each) => {
+      const { member, status, service } = each;
+      const serves =
+        service?.kind === 'serves' || (service?.kind === 'unknown' && runsUnasked(each, members));
+      return followed.has(member.id) && status?.memberId !== member.id && serves;
+    });
     if (hidden !== undefined) return check.ok(`${hidden.name} leads`);
     const { text, advice } = silentLeader(members) ?? {
       text: 'no member leads',
@@ -88,16 +97,17 @@ function checkQuorum(members: readonly ExaminedMember[], hasSecret: boolean): Fi
   // A member whose disk hangs answers the doctor, but not its leader.
   const isOut = ({ status, service }: ExaminedMember): boolean =>
     service?.kind === 'out' || status?.errors.some(namesHungDisk) === true;
-  const up = voters.filter((voter) => voter.status !== null && !isOut(voter)).length;
+  const up = voters.filter((voter) => !isSilent(voter, members) && !isOut(voter)).length;
   const majority = Math.floor(voters.length / 2) + 1;
   const spare = up - majority;
-  const verb = voters.some(isOut) ? 'serve' : 'answer';
+  const verb = voters.some((voter) => !isSilent(voter, members) && isOut(voter)) ? 'serve' : 'answer';
   const answer = up === 1 ? `${verb}s` : verb;
   const needed = majority === 1 ? 'is needed' : 'are needed';
   const text = `${up} of ${counted(voters.length, 'voter')} ${answer}, ${majority} ${needed}`;
   if (spare < 0) {
     const silent = voters.filter(
-      (voter) => voter.status === null && adviceForRunning(voter, hasSecret) !== waitingAdvice,
+      (voter) =>
+        isSilent(voter, members) && !isOut(voter) && adviceForRunning(voter, hasSecret) !== waitingAdvice,
     ).length;
     const advice =
       spare + silent >= 0 && members.some(({ status }) => status !== null && status.leader !== 0n)
@@ -106,10 +116,7 @@ function checkQuorum(members: readonly ExaminedMember[], hasSecret: boolean): Fi
     return check.found('failure', text, advice);
   }
   if (voters.length === 1) {
-    const how = hasSecret
-      ? 'Start two more members with the secret, and all three in --initial-cluster'
-      : 'Add members with "quorate member add"';
-    const advice = `${how}: a cluster of three survives the loss of one.`;
+    const advice = `${howToGrow(voters, hasSecret)}: a cluster of three survives the loss of one.`;
     return check.found('warning', `${text}: if this member is lost, the cluster is lost`, advice);
   }
   if (spare === 0) {
@@ -124,9 +131,30 @@ function checkQuorum(members: readonly ExaminedMember[], hasSecret: boolean): Fi
   return check.ok(`${text}: ${counted(spare, 'more member')} may be lost`);
 }
 
+function isSilent(member: ExaminedMember, members: readonly ExaminedMember[]): boolean {
+  return member.status === null && !runsUnasked(member, members);
+}
+
+function howToGrow(voters: readonly ExaminedMember[], hasSecret: boolean): string {
+  // Only an embedded member can do without a port for clients or for peers. Without the latter, nobody can join it.
+  const isEmbedded = voters.some(
+    ({ member, diagnosis }) =>
+      member.clientUrls.length === 0 ||
+      diagnosis?.settings?.some(({ name, effect }) => name === 'listen-peer-urls' && effect === 'not set'),
+  );
+  if (isEmbedded) return 'See "Grow from one member to three" in docs/guides/embedded-operations.md';
+  return hasSecret
+    ? 'Start two more members with the secret, and all three in --initial-cluster'
+    : 'Add members with "quorate member add"';
+}
+
 function checkVersions(members: readonly ExaminedMember[]): Finding {
   const check = new Check('versions');
-  const versions = partiesBy(members, ({ diagnosis }) => diagnosis && diagnosis.version);
+  const versions = partiesBy(members, (each) =>
+    runsUnasked(each, members)
+      ? answerToPeers(each.member.id, members)?.version || null
+      : each.diagnosis && each.diagnosis.version,
+  );
   if (versions.size <= 1) return check.ok(`all run ${versions.first ?? 'an unknown version'}`);
   const advice =
     'Complete the upgrade: restart the members one by one with the newest release, and the leader last.';
@@ -154,7 +182,7 @@ function checkAlarms(
   return alarms.map(({ type, memberId }) => {
     const owner = members.find(({ member }) => member.id === memberId);
     const name = owner?.name ?? formatId(memberId);
-    if (type === 'NOSPACE' && owner?.status === null) {
+    if (type === 'NOSPACE' && owner !== undefined && isSilent(owner, members)) {
       return new Check('alarms', name).found('failure', type, silentAlarmAdvice(name));
     }
     const advice = `${type === 'NOSPACE' ? largest : ''} ${alarmAdvice[type]}`.trimStart();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Alarm } from '@quorate/client';
 import { diagnosisOf, down, examined, gib, statusOf, three } from '../../testing/examined-members.ts';
 import { checkCluster } from './cluster-checks.ts';
 import type { ExaminedMember, Finding } from './examination.ts';
@@ -173,4 +174,44 @@ test('a member that does not see the chain of the leader does not share its back
     );
   assert.deepEqual(found('b', 'b', undefined), []);
   assert.deepEqual(found('b', 'a', ''), ['backup failure', 'backup failure']);
+});
+
+/** What the command finds if it can ask only n2, because no member has a client URL. n1 leads. */
+function findWithoutUrls(
+  third: Partial<ExaminedMember>,
+  problem: string | null,
+  alarms: Alarm[] = [],
+  version = '0.1.0',
+) {
+  const peers = [1n, 3n].map((memberId) => ({
+    ...diagnosisOf().peers[0],
+    memberId,
+    ...(memberId === 3n && { problem, version }),
+  }));
+  const unasked = { ...down, endpoint: null, service: { kind: 'serves' } } as const;
+  const members = [
+    examined(1, unasked),
+    examined(2, { diagnosis: diagnosisOf({ peers }) }),
+    examined(3, { ...unasked, ...third }),
+  ].map((each) => ({ ...each, member: { ...each.member, clientUrls: [] } }));
+  return [
+    ...checkCluster(members, alarms),
+    ...members.flatMap((member) => checkMember(member, nameOf, 0, { members, hasSecret: false })),
+  ];
+}
+
+test('members without client URLs are judged by what the other members say', () => {
+  assert.deepEqual(wrong(findWithoutUrls({}, null)), []);
+  const learner = { member: { ...examined(3).member, isLearner: true }, service: undefined };
+  assert.deepEqual(wrong(findWithoutUrls(learner, null)), ['quorum warning']);
+  assert.deepEqual(wrong(findWithoutUrls({}, null, [], '0.2.0')), ['versions warning']);
+  const out = { service: { kind: 'out', reason: 'knows no leader' } } as const;
+  assert.deepEqual(wrong(findWithoutUrls(out, 'refused')), [
+    'quorum warning',
+    'peers failure',
+    'reachable failure',
+  ]);
+  const running = findWithoutUrls(out, null, [{ memberId: 3n, type: 'NOSPACE' }]);
+  assert.deepEqual(wrong(running), ['quorum warning', 'alarms failure', 'service failure']);
+  assert.doesNotMatch(JSON.stringify(running), /member remove/);
 });

@@ -1,6 +1,6 @@
 import type { MemberDiagnosis } from '@quorate/client';
 import { type Level, probeLimits } from '@quorate/protocol/internal/findings';
-import type { LocatedMember } from '../connection/located-member.ts';
+import { lacksClientAddress, type LocatedMember } from '../connection/located-member.ts';
 import type { Service } from './service.ts';
 import type { Answer } from './survey.ts';
 
@@ -8,9 +8,27 @@ import type { Answer } from './survey.ts';
 export type ExaminedMember = LocatedMember &
   Answer & {
     readonly diagnosis: MemberDiagnosis | null;
-    /** Only for a voter that answers. */
+    /** Only for a voter that answers, or that has no address at which it could be asked. */
     readonly service?: Service | undefined;
   };
+
+/** Whether a member runs, although the command has no address at which to ask it. The other members tell. */
+export function runsUnasked(
+  { member, endpoint, service }: ExaminedMember,
+  members: readonly ExaminedMember[],
+): boolean {
+  if (endpoint !== null || !lacksClientAddress(member)) return false;
+  return service?.kind === 'serves' || answerToPeers(member.id, members) !== undefined;
+}
+
+/** The answer of a member to the ping of any other. Undefined if none has reached it. */
+export function answerToPeers(
+  id: bigint,
+  members: readonly ExaminedMember[],
+): MemberDiagnosis['peers'][number] | undefined {
+  const peers = members.flatMap(({ diagnosis }) => diagnosis?.peers ?? []);
+  return peers.find(({ memberId, problem }) => memberId === id && problem === null);
+}
 
 /** What the advice for one member depends on besides that member. */
 export type Surroundings = { readonly members: readonly ExaminedMember[]; readonly hasSecret: boolean };

@@ -1,7 +1,14 @@
 import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
 import { levelOf, limits, notJoinedReason } from '@quorate/protocol/internal/findings';
 import { formatBytes } from '../format/units.ts';
-import { Check, doctorLimits, type ExaminedMember, type Finding, type Surroundings } from './examination.ts';
+import {
+  Check,
+  doctorLimits,
+  type ExaminedMember,
+  type Finding,
+  runsUnasked,
+  type Surroundings,
+} from './examination.ts';
 import { adviceByPeers, adviceForOtherTimeline, adviceForPeer, adviceForRunning } from './silence-advice.ts';
 
 /** Checks one member. `nameOf` returns the name of any member. `committed` is an index that it should have applied. */
@@ -12,6 +19,11 @@ export function checkMember(
   surroundings: Surroundings = { members: [], hasSecret: false },
 ): readonly Finding[] {
   const { name, status, diagnosis, problem, endpoint } = member;
+  if (runsUnasked(member, surroundings.members)) {
+    const text =
+      'answers the other members. It has no client URL: to examine it, run the command on its host';
+    return [new Check('reachable', name).ok(text), ...checkService(member)];
+  }
   if (status === null) return [checkSilent(member, surroundings)];
   const findings = [
     new Check('reachable', name).ok(`answers at ${endpoint}`),

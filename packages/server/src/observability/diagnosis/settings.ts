@@ -61,6 +61,10 @@ export function settingsOf(configuration: ServerConfiguration, trust: Trust): Se
     { ...shared('clientSnapshotFormat', clientSnapshotFormat), effect: clientSnapshotFormat ?? 'quorate' },
     ...retentionSettings(configuration),
     ...backupSettings(configuration),
+    // Tells `quorate doctor` that nobody can join. Such a member is alone, so this is never compared.
+    ...(configuration.listenPeerUrls.length === 0
+      ? [{ name: options.listenPeerUrls.name, effect: unset, argument: '' }]
+      : []),
   ];
 }
 
