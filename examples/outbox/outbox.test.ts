@@ -39,3 +39,41 @@ test('an order that is placed twice is announced once, also if the receiver fail
     await relay.close();
   });
 });
+
+test('messages that are always refused block no later ones, and stay in the outbox', async () => {
+  await withTestCluster({ members: 1, seed: 1 }, async (cluster) => {
+    const { client } = cluster;
+    const sent: string[] = [];
+    const send = async ({ id, text }: { readonly id: string; readonly text: string }): Promise<void> => {
+      if (text.startsWith('poison')) throw new Error('the receiver refuses this message');
+      sent.push(id);
+    };
+    // They fill more than one page.
+    for (let order = 0; order < 101; order++) await placeOrder(client, `refused-${order}`, 'poison');
+    for (const order of ['b', 'a']) await placeOrder(client, order, 'tea');
+    const errors = new Set<string>();
+    const relay = cluster.startProcess('relay');
+    await relay.run(() => startRelay(relay.client, send, { onError: (error) => errors.add(String(error)) }));
+    await cluster.until(() => sent.length === 2);
+    await placeOrder(client, 'later', 'tea');
+    await cluster.until(async () => (await client.count({ prefix: 'outbox/' })) === 101);
+    assert.deepEqual(sent, ['outbox/b', 'outbox/a', 'outbox/later']);
+    assert.deepEqual([...errors], ['Error: the receiver refuses this message']);
+  });
+});
+
+test('a short failure of the receiver keeps the order', async () => {
+  await withTestCluster(options, async (cluster) => {
+    const sent: string[] = [];
+    const errors: unknown[] = [];
+    const send = async ({ id }: { readonly id: string }): Promise<void> => {
+      if (errors.length < 2) throw new Error('the receiver is down');
+      sent.push(id);
+    };
+    for (const order of ['c', 'b', 'a']) await placeOrder(cluster.client, order, 'tea');
+    const relay = await startRelay(cluster.client, send, { onError: (error) => errors.push(error) });
+    await cluster.until(() => sent.length === 3);
+    await relay.close();
+    assert.deepEqual(sent, ['outbox/c', 'outbox/b', 'outbox/a']);
+  });
+});
