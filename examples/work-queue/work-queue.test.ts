@@ -127,3 +127,20 @@ test('an id is added once, also after its task is done', async () => {
     assert.equal(await queue.add('task', 'third'), false);
   });
 });
+
+test('an idle worker does not list the waiting tasks, and runs one when it is due', async (context) => {
+  await withTestCluster({ members: 1, seed: 1 }, async (cluster) => {
+    const tasks = cluster.client.values('queue/tasks/');
+    const worker = cluster.startProcess('worker');
+    const nowMs = await worker.run(async () => Date.now());
+    for (const [id, delayMs] of Object.entries({ later: 3_600_000, soon: 20_000 }))
+      await tasks.put(id, { input: id, attempts: 0, dueAtMs: nowMs + delayMs });
+    const lists = context.mock.method(worker.client, 'range');
+    startWorker(worker, async ({ input }) => input);
+    await cluster.advance(10_000);
+    assert.equal(lists.mock.callCount(), 0);
+    assert.equal(await new WorkQueue(cluster.client).results.get('soon'), undefined);
+    await cluster.until(async () => (await tasks.get('soon')) === undefined);
+    assert.partialDeepStrictEqual(await tasks.get('later'), { attempts: 0 });
+  });
+});

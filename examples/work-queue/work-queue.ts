@@ -5,12 +5,14 @@
  * - `queue/claims/ID` is the lock of the worker that runs it, which expires if that worker dies.
  * - `queue/results/ID` replaces the task, and is written exactly once. It stays until you delete it.
  *
- * Workers poll, and try the tasks in the order of their ids. That suits a few workers and a short queue.
+ * Each worker keeps a live map of the tasks, so looking for work takes no request. It tries the tasks that are due in the
+ * order of their ids. That suits a few workers, and a queue that fits into their memory.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Lock, QuorateClient, Values } from 'quorate';
+import type { Live, Lock, QuorateClient, Values } from 'quorate';
 
 type Task = { readonly input: string; readonly attempts: number; readonly dueAtMs: number };
+type LiveTasks = Live<ReadonlyMap<string, Task>>;
 export type Result =
   | { readonly status: 'done'; readonly attempts: number; readonly output: string }
   | { readonly status: 'failed'; readonly attempts: number; readonly error: string };
@@ -67,20 +69,32 @@ export class WorkQueue {
 
   /** Runs one task at a time, so that a task that kills the process uses up no attempts of other tasks. */
   async work(handler: Handler, { signal, onError }: WorkOptions): Promise<void> {
-    while (!signal.aborted) {
-      try {
-        if (await this.#runNext(handler)) continue;
-      } catch (error) {
-        onError(error);
+    let tasks: LiveTasks | undefined;
+    try {
+      while (!signal.aborted) {
+        try {
+          tasks ??= await this.#tasks.liveMap();
+          if (await this.#runNext(tasks, handler)) continue;
+          const problem = tasks.outage ?? tasks.errors[0];
+          if (problem !== undefined) onError(problem);
+        } catch (error) {
+          onError(error);
+        }
+        await sleep(pollIntervalMs);
       }
-      await sleep(pollIntervalMs);
+    } finally {
+      await tasks?.close();
     }
   }
 
   /** Resolves to false if it could claim no task. */
-  async #runNext(handler: Handler): Promise<boolean> {
-    for await (const { key: id, value } of this.#tasks.list()) {
-      if (value.dueAtMs > Date.now()) continue;
+  async #runNext(tasks: LiveTasks, handler: Handler): Promise<boolean> {
+    // An outdated map would offer the same finished task again and again.
+    if (!tasks.isInTouch) return false;
+    const nowMs = Date.now();
+    const due: string[] = [];
+    for (const [id, { dueAtMs }] of tasks.current) if (dueAtMs <= nowMs) due.push(id);
+    for (const id of due.sort()) {
       const claim = await this.#client.tryLock(`queue/claims/${id}`, { ttlSeconds: claimTtlSeconds });
       if (claim === null) continue;
       try {
@@ -96,7 +110,7 @@ export class WorkQueue {
   /** Every write has the condition `held`, so a worker that has lost its claim changes nothing. */
   async #run(id: string, claim: Lock, handler: Handler): Promise<void> {
     const { held, lost } = claim;
-    // Another worker may have run the task between the list and the claim.
+    // The live map lags a little, and another worker may have run the task before the claim.
     const task = await this.#tasks.get(id);
     if (task === undefined || task.dueAtMs > Date.now()) return;
     if (task.attempts >= attemptsMax) {
