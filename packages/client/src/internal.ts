@@ -6,4 +6,3 @@ export { guardKey } from './coordination/key-guard.ts';
 export * from './options/option-names.ts';
 export { withUnknownOutcome } from './quorate-error.ts';
 export { formatEndpoint } from './transport/endpoint.ts';
-export { withSocketPath } from './transport/socket-address.ts';

@@ -20,3 +20,4 @@ export { formatDate } from './format-date.ts';
 export { operationsOf } from './transaction-operations.ts';
 export { isOwnershipLease, ownershipLeaseId, skipOwnershipLeases } from './ownership-lease.ts';
 export { holdMaxMs, holdMinMs, holdMsFor, runMsOf } from './turn-times.ts';
+export { importOnce } from './import-once.ts';

@@ -24,6 +24,7 @@ import type { StorageErrorCode } from '@quorate/storage';
  *   in a directory whose restore did not finish.
  * - `removed`: the member was removed from its cluster.
  * - `other-history`: the data directory and the running cluster have two different timelines. The data is unchanged.
+ * - `no-host`: `openMember` has `mayHost: false`, and no process hosts the directory.
  * - `start-cancelled`: the start was cancelled.
  *
  * The other codes are those of `StorageError`, for the log or for the engine's files.
@@ -48,6 +49,7 @@ export type ServerErrorCode =
   | 'backup-exists'
   | 'removed'
   | 'other-history'
+  | 'no-host'
   | 'start-cancelled'
   | StorageErrorCode;
 

@@ -1,9 +1,13 @@
 import { Readable } from 'node:stream';
+import { importOnce } from '@quorate/protocol/internal';
 import { isError } from '@quorate/protocol/internal/realms';
 import { BucketError } from '../format/bucket.ts';
 import type { Clock } from './clock.ts';
 import { HttpExchange, type HttpRoute } from './http-exchange.ts';
 import { type KeySource, readSettingsFile, type S3Keys, type Variables } from './s3-keys.ts';
+
+const importHttpProvider = importOnce(async () => import('@aws-sdk/credential-provider-http'));
+const importWebIdentityProvider = importOnce(async () => import('@aws-sdk/credential-provider-web-identity'));
 
 type RoleKeys = S3Keys & { readonly expiration?: Date };
 type FetchKeys = (signal: AbortSignal) => Promise<RoleKeys>;
@@ -33,7 +37,7 @@ export function openRole(variable: Variables, findSts: () => Sts, clock: Clock):
   const full = relative === '' ? variable('AWS_CONTAINER_CREDENTIALS_FULL_URI') : '';
   if (full === undefined) return null;
   const fetchKeys: FetchKeys = async () => {
-    const { fromHttp } = await import('@aws-sdk/credential-provider-http');
+    const { fromHttp } = await importHttpProvider();
     const file = variable('AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE');
     const token = file === undefined ? variable('AWS_CONTAINER_AUTHORIZATION_TOKEN') : await readToken(file);
     // For an undefined value the library would read the environment of the process.
@@ -57,7 +61,7 @@ function webIdentity(
 ): FetchKeys {
   const exchange = new HttpExchange(clock, route);
   return async (signal) => {
-    const { fromWebToken } = await import('@aws-sdk/credential-provider-web-identity');
+    const { fromWebToken } = await importWebIdentityProvider();
     // The request takes the proxy and the CAs of the bucket.
     const handle = async (request: { method: string; headers: Record<string, string>; body: string }) => {
       const sent = { ...request, url, body: Buffer.from(request.body), silenceMaxMs: fetchMaxMs, signal };
@@ -142,4 +146,11 @@ class Role implements KeySource {
       ended.abort();
     }
   }
+}
+
+/** Loads the library that a role in this environment needs. A role loads it only when it first fetches keys. */
+export async function loadRoleCode(environment: NodeJS.ProcessEnv): Promise<void> {
+  if ('AWS_WEB_IDENTITY_TOKEN_FILE' in environment) await importWebIdentityProvider();
+  if (Object.keys(environment).some((name) => name.startsWith('AWS_CONTAINER_CREDENTIALS_')))
+    await importHttpProvider();
 }

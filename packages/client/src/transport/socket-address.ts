@@ -1,11 +1,5 @@
-import { Buffer } from 'node:buffer';
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { basename, dirname, resolve } from 'node:path';
+import { withSocketPath } from '@quorate/grpc/internal/socket-path';
 import type { Endpoint } from './endpoint.ts';
-
-/** A socket address holds a path of at most 107 bytes on Linux, and 103 on macOS and the BSDs. */
-const pathMaxBytes = 103;
-const pipeName = /^\\\\[.?]\\pipe\\/;
 
 type SocketAddress = { readonly path: string } | { readonly host: string; readonly port: number };
 
@@ -15,46 +9,4 @@ export function withAddress<Result>(endpoint: Endpoint, connect: (address: Socke
   return path === undefined
     ? connect({ host: ip, port })
     : withSocketPath(path, (short) => connect({ path: short }));
-}
-
-/**
- * Calls `use` with a name under which the system can bind or connect to the socket file at `path`. The name is valid only
- * during that call. If no such name can be made, `use` gets `path`, and so reports the error of the system.
- *
- * Node.js has no Unix sockets on Windows. There the file contains the name of a named pipe.
- */
-export function withSocketPath<Result>(path: string, use: (name: string) => Result): Result {
-  if (process.platform === 'win32') return use(pipeName.test(path) ? path : (pipeIn(path) ?? path));
-  if (Buffer.byteLength(path) <= pathMaxBytes) return use(path);
-  using directory = shortDirectory(dirname(path));
-  return use(directory === null ? path : `${directory.path}/${basename(path)}`);
-}
-
-function pipeIn(file: string): string | null {
-  const name = unlessRefused(() => readFileSync(file, 'utf8'));
-  return name !== null && pipeName.test(name) ? name : null;
-}
-
-/** A short alias of a directory: its descriptor in /proc, or else a symbolic link in a private temporary directory. */
-function shortDirectory(directory: string): ({ readonly path: string } & Disposable) | null {
-  return unlessRefused(() => {
-    if (process.platform === 'linux' && existsSync('/proc/self/fd')) {
-      const descriptor = openSync(directory, 'r');
-      return { path: `/proc/self/fd/${descriptor}`, [Symbol.dispose]: () => closeSync(descriptor) };
-    }
-    // The temporary directory of a user of macOS has a long path itself.
-    const parent = mkdtempSync('/tmp/quorate-');
-    symlinkSync(resolve(directory), `${parent}/link`);
-    return { path: `${parent}/link`, [Symbol.dispose]: () => rmSync(parent, { recursive: true }) };
-  });
-}
-
-/** Null if a system call fails, for example because the file does not exist yet. */
-function unlessRefused<Result>(work: () => Result): Result | null {
-  try {
-    return work();
-  } catch (error) {
-    if (typeof error === 'object' && error !== null && 'syscall' in error) return null;
-    throw error;
-  }
 }

@@ -1,6 +1,9 @@
 import { SimpleTokens, type TokenKeys, type Tokens } from '@quorate/api/internal';
+import { importOnce } from '@quorate/protocol/internal';
 import type { Clock, Logger } from '@quorate/replica';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
+
+export const importJwtTokens = importOnce(async () => import('./jwt-tokens.ts'));
 
 /**
  * Makes the tokens that the configuration asks for. `keys` is for simple tokens only. Rejects with a ServerError,
@@ -14,6 +17,6 @@ export async function openTokens(
 ): Promise<Tokens> {
   if (authToken.kind === 'simple') return new SimpleTokens({ keys, ttlMs: authTokenTtl, clock });
   // Loading the library takes as long as the rest of the start, and most members do not need it.
-  const { JwtTokens } = await import('./jwt-tokens.ts');
+  const { JwtTokens } = await importJwtTokens();
   return JwtTokens.open(authToken, clock, logger);
 }

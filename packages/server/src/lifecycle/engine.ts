@@ -1,8 +1,13 @@
 import { type Engine, MemoryEngine } from '@quorate/kv';
+import { importOnce } from '@quorate/protocol/internal';
 import { isError } from '@quorate/protocol/internal/realms';
 import type { StoreOwner } from '@quorate/storage/internal/owner';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { ServerError } from '../server-error.ts';
+
+export const importSqlite = importOnce(async () => import('@quorate/kv/sqlite'));
+export const importSegments = importOnce(async () => import('@quorate/kv/internal/segments'));
+const importLmdbModule = importOnce(async () => import('@quorate/kv/lmdb'));
 
 /**
  * Opens the configured engine in the member's state directory, and loads only that engine's code. Rejects with a
@@ -17,11 +22,11 @@ export async function openEngine(
     case 'memory':
       return new MemoryEngine();
     case 'sqlite': {
-      const { SqliteEngine } = await import('@quorate/kv/sqlite');
+      const { SqliteEngine } = await importSqlite();
       return SqliteEngine.open({ directory, ...options });
     }
     case 'segments': {
-      const { SegmentEngine } = await import('@quorate/kv/internal/segments');
+      const { SegmentEngine } = await importSegments();
       const opened = SegmentEngine.open({ directory, ...options });
       // With a manifest from the start, a missing one is damage. After a failure, `close` rejects with it.
       await opened.sync().catch(async () => opened.close());
@@ -36,7 +41,7 @@ export async function openEngine(
 
 export async function importLmdb(): Promise<typeof import('@quorate/kv/lmdb')> {
   try {
-    return await import('@quorate/kv/lmdb');
+    return await importLmdbModule();
   } catch (error) {
     if (error instanceof ServerError) throw error;
     const reason = isError(error) ? error.message.split('\n')[0] : String(error);

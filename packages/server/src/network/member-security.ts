@@ -8,7 +8,7 @@ import type { TransportSecurity } from '../configuration/transport-security.ts';
 import { TlsAcceptor } from './listen/tls-acceptor.ts';
 import { type PeerLinks, PlainLinks, SecureLinks } from './peer/peer-links.ts';
 import { ServerError } from '../server-error.ts';
-import type { Credentials, Expiry } from './tls/credentials.ts';
+import { type Credentials, type Expiry, importCertificates } from './tls/credentials.ts';
 import { CredentialsError } from './tls/credentials-error.ts';
 import { CurrentCredentials } from './tls/current-credentials.ts';
 
@@ -155,7 +155,7 @@ async function openCredentials(
 /** Makes a certificate for the hosts of these URLs. Nobody knows its CA, so nobody can check it. */
 async function makeCertificate(name: string, urls: readonly string[], years: number): Promise<CertifiedKey> {
   // Load the package here, because it takes time and most members do not need it.
-  const { CertificateAuthority, validFor } = await import('@quorate/certificates');
+  const { CertificateAuthority, validFor } = await importCertificates();
   const valid = validFor(years * 365);
   const authority = CertificateAuthority.create(valid);
   return authority.issueMember({ name, peerUrl: 'https://localhost:2380', hosts: hostsOf(urls) }, valid);

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { forceNewCluster, type LostQuorum } from '@quorate/server';
-import { NodeFileSystem } from '@quorate/storage/node';
+import { HostAwareFileSystem } from '@quorate/server/internal/directory-host';
 import type { Command } from 'commander';
 import { withBackupOptions } from '../backup/backup-options.ts';
 import { CliError } from '../cli-error.ts';
@@ -53,7 +53,7 @@ async function recover(options: RecoverOptions, cli: Invocation): Promise<void> 
   const path = resolve(context.directory, options.dataDir);
   let comparison = compareCopies([]);
   const forced = await forceNewCluster({
-    fileSystem: new NodeFileSystem(),
+    fileSystem: new HostAwareFileSystem(),
     path,
     peerUrls: options.peerUrl === undefined ? undefined : [options.peerUrl],
     random: { integer: (bound) => Math.floor(Math.random() * bound) },

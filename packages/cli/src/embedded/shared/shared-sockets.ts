@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { chmod, mkdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
-import { withSocketPath } from '@quorate/client/internal';
+import { withSocketPath } from '@quorate/server/internal/directory-sockets';
 import { codeOf } from '@quorate/protocol/internal/realms';
 import { identifyFile } from '@quorate/server/internal/directory-host';
 import { StoreOwner } from '@quorate/storage/internal/owner';

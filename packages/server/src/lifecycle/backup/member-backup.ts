@@ -7,6 +7,8 @@ import type { ContinuousBackup } from '../../configuration/continuous-backup.ts'
 import { formatDuration } from '../../configuration/duration.ts';
 import { ServerError } from '../../server-error.ts';
 
+export { loadBucketCode } from '@quorate/backup/internal/node';
+
 /** The continuous backup of a member. */
 export type MemberBackup = {
   readonly options: BackupOptions;

@@ -2,6 +2,7 @@ import { DataDirectory } from '@quorate/storage';
 import { discardMember } from '@quorate/storage/internal';
 import { StoreOwner } from '@quorate/storage/internal/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
+import { HostAwareFileSystem } from '../../platform/host-aware-file-system.ts';
 import { toServerError } from '../to-server-error.ts';
 
 /**
@@ -22,7 +23,7 @@ export async function ownerOf(dataDir: string): Promise<bigint | null> {
  */
 export async function discardMemberData(dataDir: string): Promise<void> {
   try {
-    await discardMember(new NodeFileSystem(StoreOwner.of(dataDir)), dataDir);
+    await discardMember(new HostAwareFileSystem(StoreOwner.of(dataDir)), dataDir);
   } catch (error) {
     throw toServerError(error);
   }

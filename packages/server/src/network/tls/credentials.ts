@@ -2,12 +2,21 @@ import assert from 'node:assert/strict';
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import type { CertifiedKey } from '@quorate/certificates';
-import { certificateBlocks, type PemBlock, PemError, pemBlocks, pemText } from '@quorate/protocol/internal';
+import {
+  importOnce,
+  certificateBlocks,
+  type PemBlock,
+  PemError,
+  pemBlocks,
+  pemText,
+} from '@quorate/protocol/internal';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Logger } from '@quorate/replica';
 import type { CertificateFiles } from '../../configuration/transport-security.ts';
 import type { FileContents } from './credential-files.ts';
 import { CredentialsError } from './credentials-error.ts';
+
+export const importCertificates = importOnce(async () => import('@quorate/certificates'));
 
 /** What a member needs to prove who it is, and to check others. */
 export type Credentials = {
@@ -106,7 +115,7 @@ function addIssuer(certificate: X509Certificate | undefined): string {
 /** Reads a list of revoked certificates. Rejects with a CredentialsError if it is malformed. */
 export async function readRevocations(file: string, contents: FileContents): Promise<ReadonlySet<bigint>> {
   // Load the package here, because it takes time and most members do not need it.
-  const { CertificateError, revokedSerialNumbers } = await import('@quorate/certificates');
+  const { CertificateError, revokedSerialNumbers } = await importCertificates();
   const content = contentOf(file, contents);
   // A long list in DER is not worth searching for text. It begins with the tag of a sequence, and a long length.
   const isDer = content[0] === 0x30 && (content[1] ?? 0) > 0x80;

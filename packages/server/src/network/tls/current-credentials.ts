@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { CertifiedKey } from '@quorate/certificates';
+import { importOnce } from '@quorate/protocol/internal';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
 import type { CertificateFiles, TransportSecurity } from '../../configuration/transport-security.ts';
@@ -13,6 +14,8 @@ import {
 } from './credentials.ts';
 import { FileValue, type FileValueOptions } from './file-value.ts';
 import type { SecretCredentials, SecretUse } from './secret-credentials.ts';
+
+export const importSecretCredentials = importOnce(async () => import('./secret-credentials.ts'));
 
 export type CurrentCredentialsOptions = {
   readonly security: TransportSecurity;
@@ -138,7 +141,7 @@ async function openParts(options: CurrentCredentialsOptions): Promise<Parts> {
     secret:
       secret === undefined
         ? null
-        : await (await import('./secret-credentials.ts')).SecretCredentials.open({ ...options, ...secret }),
+        : await (await importSecretCredentials()).SecretCredentials.open({ ...options, ...secret }),
     own: own === null ? null : await openPair(own),
     calling: calling === null ? null : await openPair(calling),
     authorities:

@@ -1,0 +1,32 @@
+import { importOnce } from '@quorate/protocol/internal';
+import { importJwtTokens } from '../authentication/open-tokens.ts';
+import type { ServerConfiguration } from '../configuration/server-configuration.ts';
+import { importCertificates } from '../network/tls/credentials.ts';
+import { importSecretCredentials } from '../network/tls/current-credentials.ts';
+import { importLmdb, importSegments, importSqlite } from './engine.ts';
+
+export const importExportStream = importOnce(async () => import('./backup/export-stream.ts'));
+export const importGuardBackups = importOnce(async () => import('./backup/guard-backups.ts'));
+export const importMemberBackup = importOnce(async () => import('./backup/member-backup.ts'));
+
+/**
+ * Loads the modules that a start with this configuration imports late. A process that may take over calls it early, because a
+ * deployment can remove or replace the installed files while the process runs. Never rejects: if a module is missing, the start
+ * that needs it reports that.
+ */
+export async function loadStartCode(configuration: ServerConfiguration): Promise<void> {
+  const { engine, continuousBackup, backupDir, clientSecurity, peerSecurity } = configuration;
+  await Promise.allSettled([
+    // A start also opens the engine of the previous host, to move its data.
+    importSqlite(),
+    importSegments(),
+    engine === 'lmdb' && importLmdb(),
+    (clientSecurity !== null || peerSecurity !== null) && importCertificates(),
+    configuration.clusterSecret !== undefined && importSecretCredentials(),
+    configuration.authToken.kind !== 'simple' && importJwtTokens(),
+    configuration.clientSnapshotFormat === 'etcd' && importExportStream(),
+    (continuousBackup !== undefined || backupDir !== null) && importGuardBackups(),
+    continuousBackup !== undefined &&
+      importMemberBackup().then(async ({ loadBucketCode }) => loadBucketCode(continuousBackup.url)),
+  ]);
+}

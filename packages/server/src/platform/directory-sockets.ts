@@ -1,0 +1,64 @@
+/**
+ * `@quorate/server/internal/directory-sockets`: the two sockets of a shared data directory, for those who connect to them. It loads
+ * nothing of the server, and can change in any release. On Windows they are named pipes, and each file has the name of its pipe.
+ */
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { connect, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { withSocketPath } from '@quorate/grpc/internal/socket-path';
+import { codeOf } from '@quorate/protocol/internal/realms';
+
+export { withSocketPath };
+export { resolveLinks } from './resolve-links.ts';
+
+/** Serves the API, like a client URL. */
+export function clientSocketOf(dataDir: string): string {
+  return join(dataDir, 'sockets', 'client.sock');
+}
+
+/** Sends the host's state. The end of a connection to it tells a process that the host has ended. */
+export function hostSocketOf(dataDir: string): string {
+  return join(dataDir, 'sockets', 'host.sock');
+}
+
+/** The result of an attempt to connect to the host. Only `nobody` says that there may be no host. */
+export type HostCall =
+  | { readonly kind: 'connected'; readonly socket: Socket }
+  | { readonly kind: 'queue-full' | 'no-descriptors' | 'nobody'; readonly error: unknown };
+
+/**
+ * Connects to the host's socket. The caller owns the connection. Never rejects.
+ *
+ * A socket that this user may not open counts as `nobody`, because a killed process of another user leaves one behind. So does
+ * a full queue on macOS, which refuses the connection. The lock decides in both cases.
+ */
+export async function callHost(dataDir: string): Promise<HostCall> {
+  try {
+    const socket = withSocketPath(hostSocketOf(dataDir), (path) => connect({ path }));
+    // The event `close` follows every error, and that is all that the caller needs later.
+    socket.on('error', () => socket.destroy());
+    await once(socket, 'connect');
+    return { kind: 'connected', socket };
+  } catch (error) {
+    if (codeOf(error) === 'EAGAIN') return { kind: 'queue-full', error };
+    return { kind: lacksDescriptors(error) ? 'no-descriptors' : 'nobody', error };
+  }
+}
+
+/** Whether the error or one of its causes says that the process or the system has no file descriptor left. */
+export function lacksDescriptors(error: unknown): boolean {
+  const seen = new Set<unknown>();
+  for (let each = error; each !== undefined && !seen.has(each); each = Reflect.get(Object(each), 'cause')) {
+    if (codeOf(each) === 'EMFILE' || codeOf(each) === 'ENFILE') return true;
+    seen.add(each);
+  }
+  return false;
+}
+
+/** The process that took the directory's lock last, such as `process 7`. Null if that is unknown. It may have been killed since. */
+export async function lastHolderOf(dataDir: string): Promise<string | null> {
+  const [read] = await Promise.allSettled([readFile(join(dataDir, 'lock.pid'), 'utf8')]);
+  const id = read.status === 'fulfilled' ? read.value.trim() : '';
+  return /^\d+$/.test(id) ? `process ${id}` : null;
+}
