@@ -17,7 +17,8 @@ export const rollingUpgradeFile = 'tests/system/rolling-upgrade.long.test.ts';
 const build = ['package.json', 'package-lock.json', 'bin/**', 'release/*.{ts,js,json}'];
 const sharedDirectory = [
   'packages/cli/src/embedded/shared/**',
-  'packages/client/src/transport/socket-address.ts',
+  'packages/grpc/src/socket-path.ts',
+  'packages/server/src/platform/{directory-sockets,host-aware-file-system}.ts',
   'packages/server/src/lifecycle/directory-host.ts',
 ];
 

@@ -15,6 +15,7 @@ const membersExample = "{ a: '127.0.0.1:7001', b: '127.0.0.1:7002', c: '127.0.0.
 const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   dataDir: must('the path of a directory', isText),
   shared: must('true or false', (value) => typeof value === 'boolean'),
+  mayHost: must('true or false', (value) => typeof value === 'boolean'),
   name: must('a string', isScalar),
   members: membersProblem,
   clusterSecret: must('the path or the content of a file', (value) => isText(value) || isBytes(value)),
@@ -64,7 +65,7 @@ const ownAddress =
 const names = new OptionNames<OpenMemberOptions>(
   Object.fromEntries(optionKeys.map((key) => [key, true])) as NameList<OpenMemberOptions>,
   {
-    added: ['shared'],
+    added: ['shared', 'mayHost'],
     spellings: {
       dataDir: ['dir', 'directory', 'dataDirectory', 'dataPath', 'path', 'location', 'storage', 'db'],
       name: ['id', 'nodeId', 'nodeName', 'memberId', 'memberName'],
@@ -135,6 +136,10 @@ export function checkOptions(
   ].filter((problem): problem is ConfigurationProblem & { source: string } => problem.message !== null);
   if ((given['dataDir'] ?? '') === '') {
     problems.unshift({ source: 'dataDir', message: 'name the directory that holds the data of this member' });
+  }
+  if (given['mayHost'] === false && given['shared'] !== true) {
+    const message = 'a process that may not host needs shared: true, to use the member of another process';
+    problems.push({ source: 'mayHost', message });
   }
   if (problems.length > 0) throw new ConfigurationError(problems);
   // Such a value usually comes from a variable that was not set.

@@ -21,6 +21,12 @@ export type OpenMemberOptions = {
    * second process is refused.
    */
   readonly shared?: boolean;
+  /**
+   * With `shared`, set this to false in scripts and second programs. Such a process only uses the member of another
+   * process: it never becomes the host, and creates nothing. `openMember` waits five seconds for a host, and then rejects
+   * with the code `no-host`. Default true.
+   */
+  readonly mayHost?: boolean;
   /** The member's name, which cannot change later. Default: the only name in `members`, else `default`. */
   readonly name?: string;
   /**

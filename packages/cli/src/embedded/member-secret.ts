@@ -1,8 +1,10 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { hasSecretText } from '@quorate/protocol/internal';
+import { importOnce, hasSecretText } from '@quorate/protocol/internal';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
 import type { OpenMemberOptions } from './member-options.ts';
+
+const importSecrets = importOnce(async () => import('@quorate/certificates/internal'));
 
 /** Tells the content of a file from its path. Throws a `ConfigurationError` without the value, which may be a password. */
 export function secretSourceOf({
@@ -24,7 +26,7 @@ export async function withClientTls(
   { clusterSecret }: ServerConfiguration,
 ): Promise<OpenMemberOptions> {
   if (clusterSecret === undefined || options.clientTls !== undefined) return options;
-  const { parseSecrets, readSecretFile, secretClientTls } = await import('@quorate/certificates/internal');
+  const { parseSecrets, readSecretFile, secretClientTls } = await importSecrets();
   const { file, content } = clusterSecret;
   const read = () => (content === undefined ? readSecretFile(file) : parseSecrets(content(), file));
   return { ...options, clientTls: secretClientTls('embedded member', read) };

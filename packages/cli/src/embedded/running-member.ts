@@ -64,7 +64,8 @@ async function startConfigured(
     }
     return { member, trouble: () => source.trouble() };
   } catch (error) {
-    await (member ?? start).close();
+    // What has failed the start may fail the close too, and that error must not replace the cause.
+    await Promise.allSettled([(member ?? start).close()]);
     throw error;
   }
 }

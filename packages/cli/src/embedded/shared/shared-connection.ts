@@ -4,7 +4,7 @@ import { clearTimeout, setTimeout } from 'node:timers';
 import type { Connection, MessageStream, UnaryAttempt, UnaryResult } from '@quorate/client';
 import { cutoffs } from '../majority-cutoff.ts';
 import type { Trouble } from '../member-trouble.ts';
-import type { SharedDirectory } from './shared-directory.ts';
+import type { SharedView } from './shared-view.ts';
 
 /**
  * The connection to the member of a shared directory, through its socket. It waits for a host instead of backing off, so calls go
@@ -14,7 +14,7 @@ export class SharedConnection implements Connection {
   readonly takesPutMany = true;
   /** The client may send one-round-trip writes to the other members, at their client URLs. */
   readonly reachesAllMembers = true;
-  readonly #directory: SharedDirectory;
+  readonly #view: SharedView;
   readonly #name: string;
   readonly #socket: Connection;
   /** For each call that waits for a host, a function that ends the wait. */
@@ -22,12 +22,12 @@ export class SharedConnection implements Connection {
   readonly #stopListening: () => void;
   #isClosed = false;
 
-  constructor(directory: SharedDirectory, name: string, socket: Connection) {
-    this.#directory = directory;
+  constructor(view: SharedView, name: string, socket: Connection) {
+    this.#view = view;
     this.#name = name;
     this.#socket = socket;
-    this.#stopListening = directory.onChange(() => {
-      if (directory.hasEnded) return this.close();
+    this.#stopListening = view.onChange(() => {
+      if (view.hasEnded) return this.close();
       socket.forgetFailure();
       for (const wake of this.#waiting) wake();
     });
@@ -43,15 +43,15 @@ export class SharedConnection implements Connection {
   }
 
   condition(): { readonly member: string; readonly trouble: Trouble | null } {
-    const trouble = this.#directory.trouble();
-    const where = trouble === null ? ` in ${this.#directory.holder}` : '';
+    const trouble = this.#view.trouble();
+    const where = trouble === null ? ` in ${this.#view.holder}` : '';
     return { member: `member ${this.#name}${where}`, trouble };
   }
 
   async connect(timeoutMs: number, signal: AbortSignal | undefined): ReturnType<Connection['connect']> {
     const startMs = performance.now();
-    if (this.#directory.state === null && !this.#directory.hasEnded) await this.#awaitHost(timeoutMs, signal);
-    if (this.#directory.state === null) return 'gave-up';
+    if (this.#view.state === null && !this.#view.hasEnded) await this.#awaitHost(timeoutMs, signal);
+    if (this.#view.state === null) return 'gave-up';
     return this.#socket.connect(Math.max(1, timeoutMs - (performance.now() - startMs)), signal);
   }
 

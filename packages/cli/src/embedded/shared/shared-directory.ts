@@ -1,228 +1,374 @@
+import { addAbortListener } from 'node:events';
 import type { Socket } from 'node:net';
-import { createInterface } from 'node:readline';
-import { clearInterval, setInterval } from 'node:timers';
+import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codeOf, messageOf, toError } from '@quorate/protocol/internal/realms';
-import { ServerError } from '@quorate/server';
+import { messageOf, toError } from '@quorate/protocol/internal/realms';
 import type { ServerConfiguration } from '@quorate/server/configuration';
-import { lockDirectory, WallClockWatch } from '@quorate/server/internal/directory-host';
+import { ServerError } from '@quorate/server/internal';
+import { callHost, lastHolderOf } from '@quorate/server/internal/directory-sockets';
+import { warnOnce } from '../member-configuration.ts';
 import type { OpenMemberOptions } from '../member-options.ts';
-import { stopped, type Trouble } from '../member-trouble.ts';
-import { SharedHost } from './shared-host.ts';
-import { connectTo, hostSocketOf } from './shared-sockets.ts';
-import { findMismatch, fromSentError, heartbeatMs, type HostState, identityOf } from './shared-state.ts';
+import { capabilitiesOf } from './capabilities.ts';
+import { CapabilityWarnings } from './capability-warnings.ts';
+import { decideHosting, deservesHandover, unsharedTries } from './decide-hosting.ts';
+import { type DirectoryIdentity, identifyDirectory, isSameDirectory } from './directory-identity.ts';
+import { describeFinding, findShortage, type Found, withCause } from './findings.ts';
+import { followHost } from './follow-host.ts';
+import type { Hosting } from './hosting.ts';
+import type { HostingProcess, SharedHost } from './shared-host.ts';
+import {
+  findMismatch,
+  fromSentError,
+  type HostState,
+  identityOf,
+  type Introduction,
+} from './shared-state.ts';
+import { SharedView, silenceHint } from './shared-view.ts';
+import { Succession } from './succession.ts';
 
-/** The pause before the next try of the lock, while its holder has no socket. A new host listens within a few of them. */
+/** The pause before the next look for a host. A new host listens within a few of them. */
 const retryPauseMs = 25;
-/** After so many tries in a row, the holder counts as one that does not share the directory. Later tries are rarer. */
-const unsharedTries = 80;
+/** The pause after `unsharedTries`. */
 const unsharedPauseMs = 500;
-/** After so many missed heartbeats, errors say that the host is paused or blocked. */
-const silentBeats = 3;
-/** After so many, `openMember` gives up. Beats are counted, not timed, so that a pause of this process does not count. */
+/** A host whose start has failed at a handover keeps listening this long, so that the previous host notices and returns at once. */
+const lingerMs = 100;
+/** After so many missed heartbeats, `openMember` gives up. Beats are counted, not timed, so that a pause of this process does not count. */
 const openBeatsMax = 100;
-
-const takeoverHint = 'Try again. Another process takes over when the host has ended.';
-const silenceHint =
-  'Only the end of that process lets another one take over. Resume or kill it, and keep long synchronous work off its event loop.';
+/** After asking for a handover so many times, `openMember` no longer waits for one. */
+const openAsksMax = 30;
 
 /**
- * One process's use of a shared data directory. It tries the directory's lock, and hosts the member if it gets that. Then it
- * follows the host, which may be itself, until that connection ends, and tries the lock again. Nothing else decides who hosts.
+ * One process's use of a shared data directory. It gathers facts about the directory and its host, lets `decideHosting` choose,
+ * and acts: it follows the host, or hosts the member itself.
  *
- * A failure of the running member is final for every process, and so is the failure of a process's own start. So each process
- * makes at most one start that fails.
+ * A failure of the running member is final for every process. A failure of a process's own start is final for that process, unless
+ * it lacked descriptors or got a handover. So the processes do not take turns without end.
  */
-export class SharedDirectory {
-  /** Resolves when the member first runs in some process. Rejects if it cannot, and with `start-cancelled` after `close`. */
-  readonly opened: Promise<void>;
-  /** Like `EmbeddedMember.ready`, but it stays pending at a failure or a close. */
-  readonly ready: Promise<void>;
-  readonly failed: Promise<Error>;
-  /** The state of the host, while that has an open member. */
-  state: HostState | null = null;
-  /** The holder of the lock, such as `process 7`. */
-  holder = 'another process';
-  readonly #options: OpenMemberOptions;
-  readonly #configuration: ServerConfiguration;
-  readonly #opening = Promise.withResolvers<void>();
-  readonly #readiness = Promise.withResolvers<void>();
-  readonly #failing = Promise.withResolvers<Error>();
-  readonly #ending = new AbortController();
-  readonly #listeners = new Set<() => void>();
+export class SharedDirectory implements HostingProcess {
+  readonly view = new SharedView();
+  readonly options: OpenMemberOptions;
+  readonly configuration: ServerConfiguration;
+  readonly capabilities: readonly string[];
+  identity: DirectoryIdentity | null = null;
+  /** Null if this process may not host. */
+  readonly #hosting: Hosting | null;
+  readonly #warnings: CapabilityWarnings;
+  readonly #succession = new Succession();
+  readonly #openedMs = Number(process.hrtime.bigint()) / 1e6;
   #ended: Promise<void> = Promise.resolve();
   #host: SharedHost | null = null;
-  #failure: Error | null = null;
-  #hasOpened = false;
-  #missedBeats = 0;
-  /** Why the holder of the lock cannot be reached, once that has lasted. */
-  #unreachable: Trouble | null = null;
-  /** Set while the host has another `name` or other `members`. */
-  #wrongHost: Trouble | null = null;
+  /** The host that this process was before a handover. It still has the connections of the other processes. */
+  #formerHost: SharedHost | null = null;
+  #tries = 0;
+  #asks = 0;
+  #lackingSinceMs: number | null = null;
+  /** Why the last start after a handover has failed. */
+  #handoverFailure: string | null = null;
 
-  /** `configuration.dataDir` is absolute, and exists. */
-  static open(options: OpenMemberOptions, configuration: ServerConfiguration): SharedDirectory {
-    const directory = new SharedDirectory(options, configuration);
+  /** `configuration.dataDir` is absolute. With `hosting`, it exists, and the result owns `hosting`. */
+  static open(
+    options: OpenMemberOptions,
+    configuration: ServerConfiguration,
+    hosting: Hosting | null,
+  ): SharedDirectory {
+    const directory = new SharedDirectory(options, configuration, hosting);
     directory.#ended = directory.#run();
     // `close` reports a failure to close the member, and the program calls that later.
     void Promise.allSettled([directory.#ended]);
     return directory;
   }
 
-  private constructor(options: OpenMemberOptions, configuration: ServerConfiguration) {
-    this.#options = options;
-    this.#configuration = configuration;
-    this.opened = this.#opening.promise;
-    this.ready = this.#readiness.promise;
-    this.failed = this.#failing.promise;
+  private constructor(
+    options: OpenMemberOptions,
+    configuration: ServerConfiguration,
+    hosting: Hosting | null,
+  ) {
+    this.options = options;
+    this.configuration = configuration;
+    this.#hosting = hosting;
+    const given = capabilitiesOf(options, configuration);
+    this.capabilities = [...given.keys()];
+    this.#warnings = new CapabilityWarnings(given);
   }
 
-  get hasEnded(): boolean {
-    return this.#ending.signal.aborted;
+  get handoverPauseSeconds(): number {
+    return this.#succession.handoverPauseSeconds(performance.now());
   }
 
-  /** Why the member cannot serve this process. Null if nothing is known to be wrong. */
-  trouble(): Trouble | null {
-    if (this.#failure !== null) return stopped(this.#failure);
-    if (this.#unreachable !== null) return this.#unreachable;
-    if (this.#missedBeats >= silentBeats)
-      return { cause: `does not answer: its host, ${this.holder}, is paused or blocked`, hint: silenceHint };
-    if (this.#wrongHost !== null) return this.#wrongHost;
-    return this.state === null
-      ? { cause: 'is moving to another process', hint: takeoverHint }
-      : this.state.trouble;
-  }
-
-  /** Calls `listener` when a host has opened the member, and when this process stops using the directory. Returns its removal. */
-  onChange(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+  receiveOwn(state: HostState): void {
+    this.#show(state);
+    this.#review(null);
   }
 
   /** Closes the member if this process hosts it. Rejects if that fails, unless the member had failed before. Idempotent. */
   async close(): Promise<void> {
-    this.#end(new ServerError('start-cancelled', 'the start was cancelled'));
+    this.view.end(new ServerError('start-cancelled', 'the start was cancelled'));
     // What has stopped the member, such as a full disk, fails its close too. `failed` has told that to all processes alike.
-    await (this.#failure === null ? this.#ended : Promise.allSettled([this.#ended]));
+    await (this.view.hasFailed ? Promise.allSettled([this.#ended]) : this.#ended);
   }
 
   async #run(): Promise<void> {
-    using wallClock = WallClockWatch.start();
+    using _hosting = this.#hosting;
+    using _listener = addAbortListener(this.view.ending, () => this.#host?.interrupt());
     try {
-      for (let tries = 0; !this.hasEnded; ) {
-        const socket = await this.#reachHost(tries, wallClock);
-        const hasAnswered = socket !== null && (await this.#follow(socket));
-        tries = hasAnswered ? 0 : tries + 1;
-        if (tries > 0) await this.#pause(tries > unsharedTries ? unsharedPauseMs : retryPauseMs);
+      while (!this.view.hasEnded) {
+        let found: Found | null = await (this.#host?.nextEvent() ?? this.#findHost());
+        while (found !== null) found = await this.#act(found);
       }
     } catch (error) {
-      this.#fail(toError(error));
+      this.view.fail(toError(error));
     }
+    this.#dismissGuests();
     await this.#host?.close();
   }
 
-  /** Becomes the host if the lock is free, and connects to the host. Null if the holder of the lock does not listen. */
-  async #reachHost(tries: number, wallClock: WallClockWatch): Promise<Socket | null> {
-    const { dataDir } = this.#configuration;
-    if (this.#host === null) {
-      const result = await lockDirectory(dataDir);
-      if (result.kind === 'acquired')
-        this.#host = await SharedHost.open(result.lock, this.#options, this.#configuration, wallClock);
-      this.holder = result.kind === 'acquired' ? `process ${process.pid}` : result.by;
-    }
-    try {
-      return await connectTo(hostSocketOf(dataDir));
-    } catch (error) {
-      if (tries >= unsharedTries) this.#noteUnreachable(error);
-      return null;
-    }
+  async #findHost(): Promise<Found> {
+    if (await this.#isReplaced()) return { finding: 'other-directory' };
+    // On Windows the lock comes first, because a copy of the directory names the original's pipe.
+    const isLockFirst = process.platform === 'win32' && this.#hosting !== null;
+    return isLockFirst && this.#succession.isTurn(performance.now())
+      ? { finding: 'nobody-listens', error: null }
+      : this.#call('nobody-listens');
   }
 
-  #noteUnreachable(error: unknown): void {
-    // The queue of a socket is full if its process accepts no connections.
-    const isSilent = codeOf(error) === 'EAGAIN';
-    const inUse = `the data directory ${this.#configuration.dataDir} is in use by ${this.holder}`;
-    const problem = isSilent
-      ? `${inUse}, which is paused or blocked`
-      : `${inUse}, which does not share it (${messageOf(error)})`;
-    const hint = isSilent
-      ? silenceHint
-      : 'That process was opened without shared: true, has a release before 0.7.0, or runs on another machine: stop it first. Otherwise it is blocked in its start, or its folder sockets was deleted.';
-    if (!this.#hasOpened) throw new ServerError('locked', `${problem}. ${hint}`, error);
-    this.#unreachable = { cause: `cannot be reached: ${problem}`, hint };
+  async #call(ifNobody: 'nobody-listens' | 'lock-held'): Promise<Found> {
+    const call = await callHost(this.configuration.dataDir);
+    if (call.kind === 'connected') return { finding: 'connected', socket: call.socket };
+    return { finding: call.kind === 'nobody' ? ifNobody : call.kind, error: call.error };
   }
 
-  /** Reads the host's states until the connection ends. Resolves to false if the host has sent nothing. */
-  async #follow(socket: Socket): Promise<boolean> {
-    if (this.hasEnded) socket.destroy();
-    const lines = createInterface({ input: socket });
-    socket.once('close', () => lines.close());
-    // An error of the socket means that the host has ended, like any other end of the connection.
-    lines.on('error', () => lines.close());
-    const ended = new Promise((resolve) => lines.once('close', resolve));
-    let hasAnswered = false;
-    lines.on('line', (line) => {
-      [hasAnswered, this.#missedBeats, this.#unreachable] = [true, 0, null];
-      if (line !== '') this.#receive(line);
+  /** Until `openMember` resolves, this process takes the directory as it finds it. */
+  async #isReplaced(): Promise<boolean> {
+    const { dataDir } = this.configuration;
+    if (this.view.hasOpened && this.identity !== null)
+      return !(await isSameDirectory(dataDir, this.identity));
+    this.identity = await identifyDirectory(dataDir);
+    return false;
+  }
+
+  /** Resolves to what the action has found out in turn, if anything. */
+  async #act(raw: Found): Promise<Found | null> {
+    const found = withCause(raw);
+    const nowMs = performance.now();
+    if (found.finding === 'no-descriptors') this.#lackingSinceMs ??= nowMs;
+    const action = decideHosting({
+      finding: found.finding,
+      mayHost: this.#hosting !== null,
+      hasOpened: this.view.hasOpened,
+      isTurn: this.#succession.isTurn(nowMs),
+      isChosen: this.#succession.isChosen,
+      isHandoverPaused: this.handoverPauseSeconds > 0,
+      tries: this.#tries,
+      lackingMs: nowMs - (this.#lackingSinceMs ?? nowMs),
     });
-    const beats = setInterval(() => this.#missBeat(), heartbeatMs);
-    const stopListening = this.onChange(() => this.hasEnded && socket.destroy());
-    await ended;
-    stopListening();
-    clearInterval(beats);
-    socket.destroy();
-    [this.state, this.#missedBeats, this.#wrongHost] = [null, 0, null];
-    return hasAnswered;
+    switch (action) {
+      case 'follow':
+        return 'socket' in found ? this.#follow(found.socket) : null;
+      case 'host':
+        return this.#host === null && !this.view.hasEnded ? this.#becomeHost() : null;
+      case 'hand-over':
+        return this.#handOver();
+      case 'wait':
+        return this.#wait(found);
+      case 'fail': {
+        const { error } = await describeFinding(found, this.configuration.dataDir, this.view.holder);
+        this.#host?.announce(error);
+        this.view.fail(error);
+        return null;
+      }
+    }
+  }
+
+  async #becomeHost(): Promise<Found | null> {
+    if (this.#hosting === null) return null;
+    // The library lmdb crashes the process if it runs out of descriptors while it opens its files.
+    const shortage = this.view.hasOpened || this.#succession.isChosen ? findShortage() : null;
+    if (shortage !== null) return shortage;
+    try {
+      const result = await this.#hosting.lock();
+      if (result.kind === 'held') {
+        this.view.holder = result.by;
+        return await this.#call('lock-held');
+      }
+      // The directory may have been replaced since the last look.
+      let isReplaced = true;
+      try {
+        isReplaced = await this.#isReplaced();
+      } finally {
+        if (isReplaced) await result.lock.release();
+      }
+      if (isReplaced) return { finding: 'other-directory' };
+      this.#host = await this.#hosting.open(result.lock, this);
+      [this.#tries, this.view.holder, this.view.obstacle] = [0, `process ${process.pid}`, null];
+      return null;
+    } catch (error) {
+      return { finding: 'start-failed', error: toError(error) };
+    } finally {
+      this.#dismissGuests();
+    }
+  }
+
+  async #handOver(): Promise<null> {
+    [this.#formerHost, this.#host] = [this.#host, null];
+    this.#succession.beginsHandover(performance.now());
+    // The lock is free even then, and a start shows whether the cause lasts.
+    await this.#formerHost
+      ?.handOver()
+      .catch((error: unknown) =>
+        warnOnce(`could not close the member cleanly for a handover: ${messageOf(error)}`, 'QUORATE_SHARED'),
+      );
+    this.#succession.handedOver(performance.now());
+    return null;
+  }
+
+  #dismissGuests(): void {
+    this.#formerHost?.dismissGuests();
+    this.#formerHost = null;
+  }
+
+  async #wait(found: Found): Promise<null> {
+    const { view, configuration } = this;
+    const hasFailed = found.finding === 'start-failed' || found.finding === 'no-descriptors';
+    if (hasFailed) {
+      if (this.#succession.isChosen) {
+        this.#handoverFailure = messageOf(found.error);
+        await this.#pause(lingerMs);
+      }
+      // What has failed the start may fail the close too, and is known already.
+      await Promise.allSettled([this.#host?.close()]);
+      this.#host = null;
+      this.#succession.failedToStart(performance.now());
+    } else if (found.finding !== 'nobody-listens' || this.#hosting === null) this.#tries += 1;
+    if (found.finding === 'queue-full')
+      view.holder = (await lastHolderOf(configuration.dataDir)) ?? view.holder;
+    if (hasFailed || this.#tries > unsharedTries)
+      view.obstacle = (await describeFinding(found, configuration.dataDir, view.holder)).trouble;
+    await this.#pause(this.#tries > unsharedTries ? unsharedPauseMs : retryPauseMs);
+    return null;
+  }
+
+  async #follow(socket: Socket): Promise<Found | null> {
+    const { view } = this;
+    // A directory that had no lock a moment ago has one now. A blocked host does not name itself.
+    if (!view.hasOpened) await this.#isReplaced();
+    view.holder = (await lastHolderOf(this.configuration.dataDir)) ?? view.holder;
+    this.#introduce(socket, false);
+    let isOfOriginal = false;
+    const observer = {
+      heard: (state: HostState | null): void => {
+        isOfOriginal ||= state !== null && this.#isOfOriginal(state);
+        if (isOfOriginal) return void socket.destroy();
+        view.missedBeats = 0;
+        if (state === null) return;
+        this.#receive(state);
+        this.#review(socket);
+      },
+      ticked: (): void => {
+        this.#missBeat();
+        this.#review(socket);
+      },
+    };
+    const hasAnswered = await followHost(socket, observer, view.ending);
+    view.show(null);
+    view.missedBeats = 0;
+    if (isOfOriginal)
+      return { finding: this.#hosting === null ? 'nobody-listens' : 'lock-held', error: null };
+    if (hasAnswered) {
+      [this.#tries, view.obstacle] = [0, null];
+      this.#succession.hostEnded(performance.now());
+    } else {
+      this.#tries += 1;
+      await this.#pause(this.#tries > unsharedTries ? unsharedPauseMs : retryPauseMs);
+    }
+    return null;
+  }
+
+  /** On Windows, a copy of a directory names the pipe of the original's host. */
+  #isOfOriginal({ directory }: HostState): boolean {
+    return process.platform === 'win32' && directory !== undefined && directory !== this.identity?.file;
+  }
+
+  #introduce(socket: Socket, asksForHandover: boolean): void {
+    // A host that is paused reads nothing.
+    if (socket.writableLength > 0) return;
+    const { capabilities } = this;
+    const mayHost = this.#hosting !== null;
+    const introduction: Introduction = { mayHost, capabilities, openedMs: this.#openedMs, asksForHandover };
+    socket.write(`${JSON.stringify(introduction)}\n`);
   }
 
   #missBeat(): void {
-    this.#missedBeats += 1;
-    if (this.#hasOpened || this.#missedBeats < openBeatsMax) return;
-    const message = `the data directory ${this.#configuration.dataDir} is in use by ${this.holder}, which is paused or blocked. ${silenceHint}`;
-    this.#fail(new ServerError('locked', message));
+    const { view } = this;
+    view.missedBeats += 1;
+    if (view.hasOpened || view.missedBeats < openBeatsMax) return;
+    const message = `the data directory ${this.configuration.dataDir} is in use by ${view.holder}, which is paused or blocked. ${silenceHint}`;
+    view.fail(new ServerError('locked', message));
   }
 
-  #receive(line: string): void {
-    // A host that is killed while it writes leaves a part of a line.
-    if (this.hasEnded || !line.endsWith('}')) return;
-    const state = JSON.parse(line) as HostState;
-    this.holder = `process ${state.pid}`;
-    const mismatch = findMismatch(identityOf(this.#configuration), state, this.holder);
+  /** Takes the state of another process. */
+  #receive(state: HostState): void {
+    const { view } = this;
+    if (view.hasEnded) return;
+    [view.holder, view.obstacle] = [`process ${state.pid}`, null];
+    this.#succession.follows(state, performance.now());
+    if (state.isOpen) {
+      this.#lackingSinceMs = null;
+      this.#dismissGuests();
+    }
+    const mismatch = findMismatch(identityOf(this.configuration), state, view.holder);
     if (mismatch !== null) {
       // A process with wrong options may get the lock between two hosts. Those that use the member already wait for its end.
-      if (state.isOpen && !this.#hasOpened) this.#fail(mismatch);
-      this.#wrongHost = { cause: `cannot be used: ${mismatch.message}`, hint: `Stop ${this.holder}.` };
+      if (state.isOpen && !view.hasOpened) view.fail(mismatch);
+      view.obstacle = { cause: `cannot be used: ${mismatch.message}`, hint: `Stop ${view.holder}.` };
       return;
     }
     // Another process's start may have failed because of its own options, so one that has used the member tries for itself.
-    const triesItself = this.#hasOpened && this.#host === null && !state.isOpen && this.state === null;
-    if (state.failure !== null && !triesItself)
-      return this.#fail(this.#host?.failure ?? fromSentError(state.failure));
-    const isNew = this.state === null && state.isOpen;
-    this.state = state.isOpen ? state : null;
-    if (state.isOpen && state.isReady) this.#readiness.resolve();
-    if (!isNew) return;
-    this.#hasOpened = true;
-    this.#opening.resolve();
-    for (const listener of this.#listeners) listener();
+    const triesItself = view.hasOpened && !state.isOpen && view.state === null;
+    if (state.failure !== null && !triesItself) return view.fail(fromSentError(state.failure));
+    this.#show(state);
   }
 
-  #fail(failure: Error): void {
-    if (this.hasEnded) return;
-    this.#failure = failure;
-    this.#failing.resolve(failure);
-    this.#end(failure);
+  #show(state: HostState): void {
+    this.view.show(state.isOpen ? state : null);
+    if (!state.isOpen || !state.isReady) return;
+    this.#lackingSinceMs = null;
+    if (state.capabilities?.includes('backup') !== true) return;
+    this.#succession.sawBackup();
+    this.#handoverFailure = null;
   }
 
-  #end(reason: Error): void {
-    this.state = null;
-    this.#opening.reject(reason);
-    this.#ending.abort();
-    for (const listener of this.#listeners) listener();
+  /** Runs at each state and each heartbeat. `socket` leads to the host, and is null in the host itself. */
+  #review(socket: Socket | null): void {
+    const { state } = this.view;
+    if (state === null) return;
+    const { pid, capabilities } = state;
+    const obstacle = this.#handoverObstacle(capabilities);
+    // A member that is not ready may need a long time to start again.
+    const asks = socket !== null && obstacle === null && state.isReady;
+    if (asks) this.#introduce(socket, true);
+    if (!asks || (this.#asks += 1) > openAsksMax) this.view.open();
+    const due = this.#warnings.see(
+      { pid, capabilities, isSelf: socket === null, obstacle },
+      performance.now(),
+    );
+    for (const { message, code } of due) warnOnce(message, code);
+  }
+
+  /** Why this process does not ask a host with these capabilities for a handover. Null if it does. */
+  #handoverObstacle(host: readonly string[] | undefined): string | null {
+    if (this.#hosting === null) return 'this process has mayHost: false';
+    if (host === undefined) return 'that process has release 0.7.0';
+    if (!deservesHandover(this.capabilities, host)) {
+      const missing = host.filter((each) => !this.capabilities.includes(each));
+      return `this process cannot take over, because it lacks that process's options for the ${missing.join(' and the ')}`;
+    }
+    if (this.handoverPauseSeconds === 0) return null;
+    const cause = this.#handoverFailure === null ? '' : ` (${this.#handoverFailure})`;
+    return `a handover has failed${cause}, so the next one waits a minute`;
   }
 
   async #pause(ms: number): Promise<void> {
-    const { signal } = this.#ending;
+    const signal = this.view.ending;
     await sleep(ms, undefined, { signal }).catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });

@@ -5,55 +5,75 @@ import { CleanupStack } from '@quorate/replica/internal';
 import { ServerError } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { DirectoryHost, WallClockWatch } from '@quorate/server/internal/directory-host';
+import { clientSocketOf, hostSocketOf } from '@quorate/server/internal/directory-sockets';
 import type { FileLock } from '@quorate/storage';
 import type { OpenMemberOptions } from '../member-options.ts';
 import { type RunningMember, runMember } from '../running-member.ts';
-import { clientSocketOf, hostSocketOf, listenAt } from './shared-sockets.ts';
+import type { DirectoryIdentity } from './directory-identity.ts';
+import { type Guest, type GuestObserver, Guests } from './guests.ts';
+import { keepListening } from './shared-sockets.ts';
 import { heartbeatMs, type HostState, identityOf, toSentError } from './shared-state.ts';
 
 /** How long a connection may wait for the member to serve. Our client gives up after the same time, and connects again. */
 const waitMaxMs = 20_000;
 
+/** The process in which a host runs. */
+export interface HostingProcess {
+  readonly options: OpenMemberOptions;
+  readonly configuration: ServerConfiguration;
+  readonly capabilities: readonly string[];
+  readonly identity: DirectoryIdentity | null;
+  /** See `HostState`. */
+  readonly handoverPauseSeconds: number;
+  /** Gets the state whenever the other processes do, until the host has released the lock. */
+  receiveOwn(state: HostState): void;
+}
+
+/** What the process must decide about. */
+export type HostEvent =
+  | { readonly finding: 'start-failed' | 'member-failed'; readonly error: Error }
+  | { readonly finding: 'handover-asked' };
+
 /**
  * Runs the member of a shared directory in the process that has the directory's lock, and serves all processes through the
  * sockets. It keeps the lock from before the start until after the close, so no other process starts while the member repairs itself.
  */
-export class SharedHost implements DirectoryHost {
+export class SharedHost implements DirectoryHost, GuestObserver {
   readonly lock: FileLock;
-  /** Why the member could not start, or has stopped. */
-  failure: Error | null = null;
-  readonly #configuration: ServerConfiguration;
+  readonly #process: HostingProcess;
   readonly #wallClock: WallClockWatch;
-  /** The connections to the host socket, each with the line that it got last. */
-  readonly #followers = new Map<Socket, string>();
+  readonly #guests: Guests;
   readonly #clients = new Set<Socket>();
   /** The connections to the client socket that wait for the member. */
   readonly #waiting = new Set<Socket>();
   readonly #closing = new AbortController();
   /** Closed in reverse order. */
   readonly #parts = new CleanupStack();
+  #heartbeat: NodeJS.Timeout | undefined;
   #accept: ((socket: Socket) => void) | null = null;
   #running: RunningMember | null = null;
   #isReady = false;
+  #hasLock = true;
+  #stop: HostEvent | null = null;
+  /** The failure that the other processes are told of. */
+  #announced: Error | null = null;
+  #asker: Guest | null = null;
+  #wake: (event: HostEvent | null) => void = () => undefined;
 
   /** Listens, and begins to start the member. It owns `lock` from now on, also if it rejects with `listen-failed`. */
-  static async open(
-    lock: FileLock,
-    options: OpenMemberOptions,
-    configuration: ServerConfiguration,
-    wallClock: WallClockWatch,
-  ): Promise<SharedHost> {
-    const host = new SharedHost(lock, configuration, wallClock);
-    const [parts, { dataDir }] = [host.#parts, configuration];
-    // The others try the lock when their connections end, so it must be free by then.
-    parts.defer(() => host.#disconnect());
-    parts.defer(async () => lock.release());
+  static async open(lock: FileLock, owner: HostingProcess, wallClock: WallClockWatch): Promise<SharedHost> {
+    const host = new SharedHost(lock, owner, wallClock);
+    const [parts, { dataDir }] = [host.#parts, owner.configuration];
+    parts.defer(async () => {
+      host.#hasLock = false;
+      await lock.release();
+    });
     try {
       for (const [path, accept] of [
         [clientSocketOf(dataDir), (socket: Socket) => host.#acceptClient(socket)],
-        [hostSocketOf(dataDir), (socket: Socket) => host.#acceptFollower(socket)],
+        [hostSocketOf(dataDir), (socket: Socket) => host.#guests.accept(socket)],
       ] as const) {
-        const listening = await listenAt(path, accept);
+        const listening = await keepListening(path, owner.identity, accept);
         parts.defer(async () => listening[Symbol.asyncDispose]());
       }
     } catch (error) {
@@ -61,17 +81,17 @@ export class SharedHost implements DirectoryHost {
       const message = `cannot make the sockets for shared: true in ${dataDir} (${messageOf(error)}): the directory must be on a local disk that has room and allows sockets`;
       throw new ServerError('listen-failed', message, error);
     }
-    const heartbeat = setInterval(() => host.#publish(), heartbeatMs);
-    parts.defer(() => clearInterval(heartbeat));
-    const started = host.#start(options);
+    host.#heartbeat = setInterval(() => host.#publish(), heartbeatMs);
+    const started = host.#start();
     parts.defer(async () => started.then(async () => host.#running?.member.close()));
     return host;
   }
 
-  private constructor(lock: FileLock, configuration: ServerConfiguration, wallClock: WallClockWatch) {
-    this.#wallClock = wallClock;
+  private constructor(lock: FileLock, owner: HostingProcess, wallClock: WallClockWatch) {
     this.lock = lock;
-    this.#configuration = configuration;
+    this.#process = owner;
+    this.#wallClock = wallClock;
+    this.#guests = new Guests(owner.capabilities, this);
   }
 
   clockStepMs(): number {
@@ -85,17 +105,66 @@ export class SharedHost implements DirectoryHost {
     this.#waiting.clear();
   }
 
-  /** Cancels the start or closes the member, and leaves the directory to the next host. Call it once. */
-  async close(): Promise<void> {
-    this.#closing.abort();
+  guestsChanged(): void {
     this.#publish();
-    await this.#parts.disposeAsync();
   }
 
-  async #start(options: OpenMemberOptions): Promise<void> {
-    const { signal } = this.#closing;
+  askedForHandover(guest: Guest): void {
+    if (this.#closing.signal.aborted) return;
+    this.#asker = guest;
+    this.#wake({ finding: 'handover-asked' });
+  }
+
+  /** Resolves to the next event, or to null after `interrupt`. */
+  async nextEvent(): Promise<HostEvent | null> {
+    return this.#stop ?? new Promise((resolve) => (this.#wake = resolve));
+  }
+
+  interrupt(): void {
+    this.#wake(null);
+  }
+
+  /** Tells the other processes that the member could not start, or has stopped. */
+  announce(failure: Error): void {
+    this.#announced = failure;
+    this.#publish();
+  }
+
+  /** Cancels the start or closes the member, and leaves the directory to the next host. */
+  async close(): Promise<void> {
+    // The others try the lock when their connections end, so it must be free by then.
+    await this.#release().finally(() => this.dismissGuests());
+  }
+
+  /**
+   * Like `close`, but only the process that has asked learns that the lock is free. The others stay connected until
+   * `dismissGuests`, so that none of them gets the lock first.
+   */
+  async handOver(): Promise<void> {
+    this.#guests.chosen = this.#asker;
+    await this.#release().finally(() => this.#guests.chosen?.socket.destroy());
+  }
+
+  dismissGuests(): void {
+    clearInterval(this.#heartbeat);
+    this.#guests.disconnect();
+  }
+
+  async #release(): Promise<void> {
+    this.#closing.abort();
+    this.#publish();
     try {
-      this.#running = await runMember({ ...options, signal }, this.#configuration, this);
+      await this.#parts.disposeAsync();
+    } finally {
+      for (const socket of this.#clients) socket.destroy();
+    }
+  }
+
+  async #start(): Promise<void> {
+    const { signal } = this.#closing;
+    const { options, configuration } = this.#process;
+    try {
+      this.#running = await runMember({ ...options, signal }, configuration, this);
     } catch (error) {
       if (!signal.aborted) this.#fail(toError(error));
       return;
@@ -110,9 +179,9 @@ export class SharedHost implements DirectoryHost {
     this.#publish();
   }
 
-  #fail(failure: Error): void {
-    this.failure = failure;
-    this.#publish();
+  #fail(error: Error): void {
+    this.#stop = { finding: this.#isReady ? 'member-failed' : 'start-failed', error };
+    this.#wake(this.#stop);
   }
 
   #acceptClient(socket: Socket): void {
@@ -127,39 +196,27 @@ export class SharedHost implements DirectoryHost {
     this.#waiting.add(socket.setTimeout(waitMaxMs, () => this.#waiting.has(socket) && socket.destroy()));
   }
 
-  #acceptFollower(socket: Socket): void {
-    this.#followers.set(socket, '');
-    socket.on('error', () => socket.destroy());
-    socket.once('close', () => this.#followers.delete(socket));
-    socket.resume();
-    this.#publish();
-  }
-
   #publish(): void {
-    const line = JSON.stringify(this.#state());
-    for (const [socket, last] of this.#followers) {
-      // A process that does not read gets the newest state when it reads again.
-      if (socket.writableLength > 0) continue;
-      socket.write(line === last ? '\n' : `${line}\n`);
-      this.#followers.set(socket, line);
-    }
+    const state = this.#state();
+    this.#guests.publish(state, this.#running !== null);
+    if (this.#hasLock) this.#process.receiveOwn(state);
   }
 
   #state(): HostState {
+    const { configuration, capabilities, identity, handoverPauseSeconds } = this.#process;
     const running = this.#closing.signal.aborted ? null : this.#running;
     return {
-      ...identityOf(this.#configuration),
+      ...identityOf(configuration),
       pid: process.pid,
       isOpen: running !== null,
       isReady: this.#isReady,
       isLeader: running?.member.isLeader ?? false,
       clientUrls: running?.member.clientUrls ?? [],
       trouble: running?.trouble() ?? null,
-      failure: this.failure && toSentError(this.failure),
+      failure: this.#announced && toSentError(this.#announced),
+      capabilities,
+      directory: identity?.file,
+      handoverPauseSeconds,
     };
-  }
-
-  #disconnect(): void {
-    for (const socket of [...this.#clients, ...this.#followers.keys()]) socket.destroy();
   }
 }

@@ -1,17 +1,19 @@
 /** `shared`, with several calls of `openMember` in one process. tests/system/ has the tests with processes that are killed and paused. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
 import { freePorts } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
 import type { EmbeddedMember } from '../embedded-member.ts';
 import type { OpenMemberOptions } from '../member-options.ts';
-import { openMember, restoreMember } from '../open-member.ts';
+import { openMember, restoreMember, restoreMemberAt } from '../open-member.ts';
 
 const patient = { timeoutMs: 120_000 };
 
@@ -175,4 +177,151 @@ test('a process whose own options fail at a takeover does not stop the others', 
     await member.close();
   }
   assert.equal((await wrong.failed).code, 'port-in-use');
+});
+
+async function until(condition: () => boolean): Promise<void> {
+  while (!condition()) await sleep(20);
+}
+
+/** Gives loggers that record in which order the named processes have started and stopped the member. */
+function recordHosts() {
+  const events: string[] = [];
+  const loggerOf = (name: string) => {
+    const record = (line: string): void => {
+      if (line.endsWith(': stopped')) events.push(`${name} stopped`);
+      else if (events.at(-1) !== name) events.push(name);
+    };
+    return { logger: { info: record, warn: record, error: record } };
+  };
+  return { events, loggerOf };
+}
+
+function recordWarnings(context: TestContext): string[] {
+  const warnings: string[] = [];
+  context.mock.method(process, 'emitWarning', (warning) => void warnings.push(String(warning)));
+  return warnings;
+}
+
+test('a host has closed its member before close resolves, and before the next host starts', async (context) => {
+  const { open } = await setUp(context);
+  const { events, loggerOf } = recordHosts();
+  const [first, second] = [await open(loggerOf('first')), await open(loggerOf('second'))];
+  await second.client.put('key', 'value', patient);
+  await first.close();
+  assert.equal(events[1], 'first stopped');
+  await second.client.get('key', patient);
+  assert.deepEqual(events, ['first', 'first stopped', 'second']);
+});
+
+test('a host hands over to a process with a backup, and the backup gets the writes of both', async (context) => {
+  const { open, directory } = await setUp(context);
+  const { events, loggerOf } = recordHosts();
+  const warnings = recordWarnings(context);
+  const url = pathToFileURL(join(directory, 'backup'));
+  const [plain, other] = [await open(loggerOf('plain')), await open(loggerOf('other'))];
+  const { held } = await other.client.lock('lock', { ttlSeconds: 3_600 });
+  await plain.client.put('before', 'kept', patient);
+  await open({ backupUrl: url, settings: { 'backup-upload-interval': '1s' }, ...loggerOf('service') });
+  await other.client.put('after', 'kept', { held, ...patient });
+  assert.deepEqual([events, warnings], [['plain', 'plain stopped', 'service'], []]);
+  const { revision } = await other.client.get('after', patient);
+  for (let attempt = 0; ; attempt += 1) {
+    const dataDir = join(directory, `restored-${attempt}`);
+    const [result] = await Promise.allSettled([restoreMemberAt({ dataDir }, { url, revision })]);
+    if (result.status === 'fulfilled') {
+      const { client } = await open({ dataDir });
+      for (const key of ['before', 'after']) assert.equal((await client.get(key, patient))?.text(), 'kept');
+      return;
+    }
+    assert.ok(attempt < 600, String(result.reason));
+    await sleep(200);
+  }
+});
+
+test('a process that cannot start the member at a handover stays a client, and the next one gets no handover', async (context) => {
+  const { open, directory } = await setUp(context);
+  await using occupant = createServer().listen(0, '127.0.0.1');
+  await once(occupant, 'listening');
+  const { events, loggerOf } = recordHosts();
+  const warnings = recordWarnings(context);
+  const host = await open(loggerOf('host'));
+  const other = await open(loggerOf('other'));
+  await host.ready;
+  const backup = { settings: { 'backup-dir': join(directory, 'backup') } };
+  const listenClientUrls = [`http://127.0.0.1:${occupant.address().port}`];
+  const members = [host, other, await open({ ...backup, listenClientUrls }), await open(backup)];
+  for (const [at, { client }] of members.entries())
+    assert.equal(await client.increment('n', 1, patient), at + 1);
+  assert.deepEqual(events, ['host', 'host stopped', 'host']);
+  assert.equal(warnings.length, 2);
+  assert.match(
+    warnings[0],
+    new RegExp(`'backup-dir'.* process ${process.pid}, .*a handover has failed .*in use`),
+  );
+});
+
+test('a host keeps the member if the process with the backup lacks one of its capabilities', async (context) => {
+  const { open, directory } = await setUp(context);
+  const { events, loggerOf } = recordHosts();
+  const warnings = recordWarnings(context);
+  const host = await open({ engine: 'segments', ...loggerOf('host') });
+  await host.ready;
+  const service = await open({ backupUrl: pathToFileURL(join(directory, 'backup')) });
+  assert.match(warnings.join(), /backupUrl has no effect, .* lacks that process's options for the engine/);
+  await service.client.put('key', 'value', patient);
+  assert.deepEqual(events, ['host']);
+});
+
+test('a process with mayHost: false creates nothing, never hosts, and waits for each host', async (context) => {
+  const { open, dataDir, directory } = await setUp(context);
+  await assert.rejects(open({ mayHost: false, shared: false }), {
+    message: /^mayHost: .* needs shared: true/,
+  });
+  const [idle, unshared] = [join(directory, 'idle'), join(directory, 'unshared')];
+  await (await open({ dataDir: idle })).close();
+  await open({ dataDir: unshared, shared: false });
+  const files = readdirSync(idle);
+  const refused = async (path: string, message: RegExp) =>
+    assert.rejects(open({ dataDir: path, mayHost: false }), { code: 'no-host', message });
+  await Promise.all([
+    refused(dataDir, /no host is running for .*, which does not exist/),
+    refused(directory, /is not the data directory of a store/),
+    refused(idle, /no process has the store open/),
+    refused(unshared, new RegExp(`process ${process.pid} has the store open, but does not share it`)),
+  ]);
+  assert.deepEqual([existsSync(dataDir), readdirSync(idle)], [false, files]);
+
+  const host = await open();
+  const script = await open({ mayHost: false });
+  assert.equal(await script.client.increment('n', 1, patient), 1);
+  await host.close();
+  await assert.rejects(script.client.get('n', { timeoutMs: 500 }), { code: /^(unavailable|timeout)$/ });
+  assert.equal(existsSync(join(dataDir, 'sockets')), false);
+  await open();
+  assert.equal(await script.client.increment('n', 1, patient), 2);
+});
+
+test('a process refuses a directory that was deleted and copied back while no host ran', async (context) => {
+  const { open, dataDir, directory } = await setUp(context);
+  const host = await open();
+  const script = await open({ mayHost: false });
+  await host.close();
+  cpSync(dataDir, join(directory, 'copy'), { recursive: true });
+  rmSync(dataDir, { recursive: true });
+  cpSync(join(directory, 'copy'), dataDir, { recursive: true });
+  assert.match(
+    (await script.failed).message,
+    /was deleted, moved, replaced or unmounted since this process opened it/,
+  );
+});
+
+test('a host makes deleted sockets again, each time', async (context) => {
+  const { open, dataDir } = await setUp(context);
+  await open();
+  const sockets = ['client.sock', 'host.sock'].map((name) => join(dataDir, 'sockets', name));
+  for (const [at, deleted] of [join(dataDir, 'sockets'), ...sockets].entries()) {
+    rmSync(deleted, { recursive: true });
+    await until(() => sockets.every(existsSync));
+    assert.equal(await (await open()).client.increment('n', 1, patient), at + 1);
+  }
 });

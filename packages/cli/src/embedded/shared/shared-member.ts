@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Connection,
@@ -7,7 +8,7 @@ import {
   QuorateError,
 } from '@quorate/client';
 import type { ServerConfiguration } from '@quorate/server/configuration';
-import { createDataDirectory } from '@quorate/server/internal/directory-host';
+import { clientSocketOf, resolveLinks } from '@quorate/server/internal/directory-sockets';
 import { messageLimits } from '../../message-limits.ts';
 import type { EmbeddedMember } from '../embedded-member.ts';
 import { toHandle } from '../member-handle.ts';
@@ -15,7 +16,7 @@ import type { OpenMemberOptions } from '../member-options.ts';
 import { withClientTls } from '../member-secret.ts';
 import { SharedConnection } from './shared-connection.ts';
 import { SharedDirectory } from './shared-directory.ts';
-import { clientSocketOf } from './shared-sockets.ts';
+import type { SharedView } from './shared-view.ts';
 
 /** Each attempt waits a second for a host, so these last about as long as a call's default timeout. */
 const backupAttemptsMax = 5;
@@ -27,37 +28,40 @@ export async function shareMember(
   configured: ServerConfiguration,
 ): Promise<EmbeddedMember> {
   const options = await withClientTls(given, configured);
-  // A takeover does not create the directory: if that is gone, an empty store must not take its place.
-  const configuration = { ...configured, dataDir: await createDataDirectory(configured.dataDir) };
-  const directory = SharedDirectory.open(options, configuration);
+  const absolute = { ...configured, dataDir: resolve(configured.dataDir) };
+  const hosting =
+    options.mayHost === false ? null : await (await import('./hosting.ts')).Hosting.prepare(absolute);
+  const configuration = { ...absolute, dataDir: hosting?.dataDir ?? (await resolveLinks(absolute.dataDir)) };
+  const directory = SharedDirectory.open(options, configuration, hosting);
+  const { view } = directory;
   await awaitOpened(directory, options.signal);
   const endpoint = parseEndpoint(`unix://${clientSocketOf(configuration.dataDir)}`);
   const overSocket = networkConnector({ endpoints: [endpoint.address], ...messageLimits });
   const source = {
-    ready: directory.ready,
-    failed: directory.failed,
-    trouble: () => directory.trouble(),
+    ready: view.ready,
+    failed: view.failed,
+    trouble: () => view.trouble(),
     connect: (credentials: Credentials): Connection =>
-      new SharedConnection(directory, configuration.name, overSocket(endpoint, credentials)),
-    clientUrls: () => directory.state?.clientUrls ?? [],
-    isLeader: () => directory.state?.isLeader ?? false,
+      new SharedConnection(view, configuration.name, overSocket(endpoint, credentials)),
+    clientUrls: () => view.state?.clientUrls ?? [],
+    isLeader: () => view.state?.isLeader ?? false,
     close: async () => directory.close(),
   };
   const member = toHandle(source, options, configuration);
   const save = member.saveBackup.bind(member);
   return Object.assign(member, {
-    saveBackup: async (file: string) => acrossTakeovers(directory, async () => save(file)),
+    saveBackup: async (file: string) => acrossTakeovers(view, async () => save(file)),
   });
 }
 
 /** Retries a backup that finds no host or loses it, as other calls do. The file appears only when it is complete. */
-async function acrossTakeovers(directory: SharedDirectory, save: () => Promise<void>): Promise<void> {
+async function acrossTakeovers(view: SharedView, save: () => Promise<void>): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await save();
     } catch (error) {
       const isUnavailable = error instanceof QuorateError && error.code === 'unavailable';
-      if (!isUnavailable || directory.hasEnded || attempt === backupAttemptsMax) throw error;
+      if (!isUnavailable || view.hasEnded || attempt === backupAttemptsMax) throw error;
     }
     await sleep(backupRetryPauseMs);
   }
@@ -68,7 +72,7 @@ async function awaitOpened(directory: SharedDirectory, signal: AbortSignal | und
   if (signal?.aborted === true) cancel();
   signal?.addEventListener('abort', cancel);
   try {
-    await directory.opened;
+    await directory.view.opened;
   } catch (error) {
     await directory.close();
     throw error;

@@ -1,46 +1,72 @@
-/** The two sockets in a shared data directory. On Windows they are named pipes, and each file has the name of its pipe. */
+/** Listens at the sockets of a shared data directory. On Windows they are named pipes, and each file has the name of its pipe. */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { chmod, mkdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
-import { connect, createServer, type Server, type Socket } from 'node:net';
-import { dirname, join } from 'node:path';
-import { withSocketPath } from '@quorate/server/internal/directory-sockets';
-import { codeOf } from '@quorate/protocol/internal/realms';
+import { createServer, type Server, type Socket } from 'node:net';
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { codeOf, messageOf } from '@quorate/protocol/internal/realms';
 import { identifyFile } from '@quorate/server/internal/directory-host';
+import { withSocketPath } from '@quorate/server/internal/directory-sockets';
 import { StoreOwner } from '@quorate/storage/internal/owner';
+import { warnOnce } from '../member-configuration.ts';
+import { type DirectoryIdentity, isSameDirectory } from './directory-identity.ts';
 
 /** Each process has one connection to each socket, and a second one for the renewals of its leases. */
 const connectionsMax = 4_096;
-
-/** Serves the API, like a client URL. */
-export function clientSocketOf(dataDir: string): string {
-  return join(dataDir, 'sockets', 'client.sock');
-}
-
-/** Sends the `HostState`. The end of a connection to it tells a process that the host has ended. */
-export function hostSocketOf(dataDir: string): string {
-  return join(dataDir, 'sockets', 'host.sock');
-}
-
-/** Rejects with the error of the system. */
-export async function connectTo(path: string): Promise<Socket> {
-  const socket = withSocketPath(path, (name) => connect({ path: name }));
-  // The event `close` follows every error, and that is all that the caller needs later.
-  socket.on('error', () => socket.destroy());
-  await once(socket, 'connect');
-  return socket;
-}
+/** A deleted socket is back after two checks. A process that opens the directory meanwhile waits for longer than that. */
+const checkIntervalMs = 400;
 
 /**
- * Listens at `path`, in place of a socket that a killed host has left there. Call it only with the directory's lock. Disposal
- * stops the listening and removes the file. It leaves the connections open. Rejects with the error of the system.
+ * Listens at `path`, in place of a socket that a killed host has left there. It makes the socket again if that is deleted,
+ * but only while the data directory is the one that `identity` names. Call it only with the directory's lock.
+ *
+ * Disposal stops the listening and removes the file. It leaves the connections open. Rejects with the error of the system.
  */
-export async function listenAt(path: string, accept: (socket: Socket) => void): Promise<AsyncDisposable> {
+export async function keepListening(
+  path: string,
+  identity: DirectoryIdentity | null,
+  accept: (socket: Socket) => void,
+): Promise<AsyncDisposable> {
+  let listening: AsyncDisposable | null = await listenAt(path, accept);
+  let wasMissing = false;
+  const check = async (): Promise<void> => {
+    const isMissing = (await identifyFile(path)) === null;
+    // Wait for a second check, or a new socket would make `rm -r` of the whole directory fail.
+    const isDue = isMissing && wasMissing;
+    wasMissing = isMissing;
+    if (!isDue || !(await isSameDirectory(dirname(dirname(path)), identity))) return;
+    await listening?.[Symbol.asyncDispose]();
+    listening = null;
+    listening = await listenAt(path, accept);
+  };
+  const stop = new AbortController();
+  const checking = (async (): Promise<void> => {
+    for (const { signal } = stop; ; ) {
+      await Promise.allSettled([sleep(checkIntervalMs, undefined, { signal })]);
+      if (signal.aborted) return;
+      await check().catch((error: unknown) =>
+        warnOnce(`cannot check or restore ${path}, and tries again: ${messageOf(error)}`, 'QUORATE_SHARED'),
+      );
+    }
+  })();
+  return {
+    [Symbol.asyncDispose]: async () => {
+      stop.abort();
+      await checking;
+      await listening?.[Symbol.asyncDispose]();
+    },
+  };
+}
+
+async function listenAt(path: string, accept: (socket: Socket) => void): Promise<AsyncDisposable> {
   const directory = dirname(path);
   const owner = StoreOwner.of(dirname(directory));
   // Like the files of the data, the sockets are for the owner alone, whatever the umask and the mode of the data directory are.
   if ((await owner?.createDirectory(directory, 0o700)) !== true) {
-    await mkdir(directory, { recursive: true, mode: 0o700 });
+    await mkdir(directory, { mode: 0o700 }).catch((error: unknown) => {
+      if (codeOf(error) !== 'EEXIST') throw error;
+    });
     await chmod(directory, 0o700);
   }
   const server = createServer(accept);

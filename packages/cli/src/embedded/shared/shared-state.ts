@@ -1,7 +1,7 @@
-/** What the host of a shared directory tells the processes that use its member. Processes of other releases read it too, so only add to it. */
+/** What the host of a shared directory and the other processes tell each other. Processes of other releases read it too, so only add to it. */
 import { canonicalUrl } from '@quorate/protocol/internal';
-import { ServerError, type ServerErrorCode } from '@quorate/server';
-import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
+import type { ServerConfiguration } from '@quorate/server/configuration';
+import { ConfigurationError, ServerError, type ServerErrorCode } from '@quorate/server/internal';
 import type { Trouble } from '../member-trouble.ts';
 
 /** The host sends its state, as one line of JSON, when that has changed. At this interval it sends at least an empty line. */
@@ -25,7 +25,38 @@ export type HostState = SharedIdentity & {
   readonly trouble: Trouble | null;
   /** Why the member could not start, or has stopped. */
   readonly failure: SentError | null;
+  /** A host of release 0.7.0 sends none of the following fields. */
+  readonly capabilities?: readonly string[];
+  /** `DirectoryIdentity.file` of the host's directory. */
+  readonly directory?: string | undefined;
+  /** How long no handover may happen, because the last one has brought no backup yet. */
+  readonly handoverPauseSeconds?: number;
+  /** How many processes come before the receiver as the next host. A host whose member has never opened ranks nobody. */
+  readonly rank?: number;
+  /** Set if the host closes the member so that the receiver can start it. */
+  readonly isChosen?: true;
 };
+
+/** A process sends this, as one line of JSON, when it has connected, and again to ask for a handover. */
+export type Introduction = {
+  readonly mayHost: boolean;
+  readonly capabilities: readonly string[];
+  /** When the process called `openMember`, by the machine's monotonic clock. */
+  readonly openedMs: number;
+  readonly asksForHandover: boolean;
+};
+
+/** Null if the line is not an introduction. */
+export function parseIntroduction(line: string): Introduction | null {
+  try {
+    const { mayHost, capabilities, openedMs, asksForHandover } = Object(JSON.parse(line)) as Introduction;
+    if (!Array.isArray(capabilities) || typeof openedMs !== 'number') return null;
+    return { mayHost, capabilities, openedMs, asksForHandover };
+  } catch (error) {
+    if (error instanceof SyntaxError) return null;
+    throw error;
+  }
+}
 
 type SentError = {
   readonly message: string;

@@ -1,0 +1,45 @@
+import type { ServerConfiguration } from '@quorate/server/configuration';
+import {
+  createDataDirectory,
+  loadStartCode,
+  lockDirectory,
+  WallClockWatch,
+} from '@quorate/server/internal/directory-host';
+import type { FileLock, LockResult } from '@quorate/storage';
+import { type HostingProcess, SharedHost } from './shared-host.ts';
+
+/** What only a process that may host needs. It is the whole server, so the others do not load it. */
+export class Hosting implements Disposable {
+  /** The absolute path of the data directory, without symbolic links. */
+  readonly dataDir: string;
+  /** It runs from now on, because a takeover must know of a step that happened before. */
+  readonly #wallClock = WallClockWatch.start();
+
+  /**
+   * Creates the directory, and loads all that a later takeover needs. A takeover does not create the directory: if that is gone,
+   * an empty store must not take its place. Rejects with a `ServerError`.
+   */
+  static async prepare(configuration: ServerConfiguration): Promise<Hosting> {
+    const [dataDir] = await Promise.all([
+      createDataDirectory(configuration.dataDir),
+      loadStartCode(configuration),
+    ]);
+    return new Hosting(dataDir);
+  }
+
+  private constructor(dataDir: string) {
+    this.dataDir = dataDir;
+  }
+
+  async lock(): Promise<LockResult> {
+    return lockDirectory(this.dataDir);
+  }
+
+  async open(lock: FileLock, owner: HostingProcess): Promise<SharedHost> {
+    return SharedHost.open(lock, owner, this.#wallClock);
+  }
+
+  [Symbol.dispose](): void {
+    this.#wallClock[Symbol.dispose]();
+  }
+}

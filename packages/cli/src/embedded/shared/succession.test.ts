@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Succession } from './succession.ts';
+
+function after(...states) {
+  const succession = new Succession();
+  for (const state of states) succession.follows(state, 0);
+  succession.hostEnded(0);
+  return succession;
+}
+
+test('the first successor tries the lock at once, and every other one within half a second', () => {
+  assert.equal(after({ isOpen: true, rank: 0 }).isTurn(0), true);
+  for (const rank of [1, 2, 1_000]) {
+    const succession = after({ isOpen: true, rank });
+    assert.deepEqual([succession.isTurn(0), succession.isTurn(500)], [false, true]);
+  }
+});
+
+test('a rank outlasts a host that never opened, but not one of release 0.7.0 or a handover to this process', () => {
+  const second = { isOpen: true, rank: 1 };
+  assert.equal(after(second, { isOpen: false }).isTurn(0), false);
+  assert.equal(after(second, { isOpen: true }).isTurn(0), true);
+  assert.equal(after(second, { isOpen: false, rank: 1, isChosen: true }).isTurn(0), true);
+});
+
+test('after a handover the next one waits a minute, also under later hosts, unless a backup runs', () => {
+  const [host, heir] = [new Succession(), new Succession()];
+  host.beginsHandover(0);
+  heir.follows({ isOpen: true, handoverPauseSeconds: host.handoverPauseSeconds(20_000) }, 0);
+  heir.follows({ isOpen: true, handoverPauseSeconds: 0 }, 1_000);
+  assert.deepEqual([heir.handoverPauseSeconds(39_999), heir.handoverPauseSeconds(40_000)], [1, 0]);
+  host.sawBackup();
+  assert.equal(host.handoverPauseSeconds(1), 0);
+});
+
+test('a chosen process whose start fails leaves the lock to the previous host', () => {
+  const [host, chosen] = [new Succession(), after({ isOpen: false, isChosen: true })];
+  host.handedOver(0);
+  assert.deepEqual([chosen.isTurn(0), host.isTurn(0)], [true, false]);
+  chosen.failedToStart(0);
+  assert.deepEqual([chosen.isChosen, chosen.isTurn(1_000), host.isTurn(1_000)], [false, false, true]);
+});
