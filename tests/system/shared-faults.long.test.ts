@@ -1,14 +1,17 @@
 /**
  * Kills and pauses the processes of shared directories at random, while `SharingLoad` checks every result in each of them.
- * QUORATE_SHARED_SEED chooses other faults.
+ * The processes have different options, and hosts copy their directory. QUORATE_SHARED_SEED chooses other faults.
  */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
 import { createSecretFile } from '@quorate/certificates/internal';
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
-import type { OpenMemberOptions } from 'quorate';
+import { type OpenMemberOptions, restoreMemberAt } from 'quorate';
 import { eventually } from './harness/eventually.ts';
 import { freePorts } from './harness/free-ports.ts';
 import type { Progress } from './harness/sharing-load.ts';
@@ -19,6 +22,9 @@ const seed = Number(process.env['QUORATE_SHARED_SEED'] ?? 1);
 /** Each round has every fault once, in random order. */
 const rounds = process.env['QUORATE_TEST_SHORT'] === undefined ? 4 : 1;
 const endings = ['kill', 'close', 'exit'] as const;
+const metrics = { 'listen-metrics-urls': 'http://127.0.0.1:0' };
+/** The warnings that processes with different options get. */
+const expectedWarning = /has no effect, because the host of the shared directory|the backup has stopped/;
 
 type MemberOptions = Partial<OpenMemberOptions>;
 type Worker = { name: string; member: MemberOptions; process: SharingProcess; leaseId: bigint };
@@ -66,6 +72,7 @@ class FaultRun {
       async (host, guest) => this.#replace([host, guest], 'kill'),
       async (host) => this.#pauseHost(host),
       async (host, guest) => this.#takeOverDuringPause(host, guest),
+      async (host, guest) => this.#startDuringCopy(host, guest),
     ];
     for (let round = 0; round < rounds; round += 1) {
       for (const fault of this.#random.shuffled(faults)) {
@@ -79,13 +86,41 @@ class FaultRun {
       }
     }
     await this.#awaitProgress([...this.#running], ['increments', 'transactions', 'locks', 'revision']);
-    await this.#checkStore();
-    await Promise.all([...this.#running].map(async ({ process }) => process.end('close')));
+    // Whoever hosts now, a process with all capabilities must get the backup going.
+    for (const member of this.#members) await this.#start(member, this.#service());
+    await this.#stopLoad();
+    await this.#checkStore(this.#random.pick([...this.#running]).process);
+    await this.#checkStore(await this.#restore());
+    await Promise.all([...this.#running].map(async ({ process }) => this.#end(process, 'close')));
   }
 
-  async #start(member: MemberOptions): Promise<Worker> {
+  #service(): MemberOptions {
+    const backupUrl = pathToFileURL(join(this.#processes.directory, 'backup')).href;
+    return { backupUrl, engine: 'sqlite', settings: { ...metrics, 'backup-upload-interval': '1s' } };
+  }
+
+  #drawOptions(): MemberOptions {
+    return this.#random.pick<MemberOptions>([
+      this.#service(),
+      {},
+      { engine: 'segments' },
+      { settings: metrics },
+    ]);
+  }
+
+  async #start(member: MemberOptions, options = this.#drawOptions()): Promise<Worker> {
+    return this.#open(await this.#load(), member, options);
+  }
+
+  async #load(): Promise<SharingProcess> {
+    const process = this.#processes.start();
+    await process.call('keepWarnings');
+    return process;
+  }
+
+  async #open(process: SharingProcess, member: MemberOptions, options: MemberOptions): Promise<Worker> {
     const name = String((this.#startCount += 1));
-    const process = await this.#processes.open(member);
+    await process.call('open', { dataDir: this.#processes.dataDir, ...member, ...options });
     await process.call('ready');
     const worker = { name, member, process, leaseId: await process.call('startLoad', name) };
     this.#running.add(worker);
@@ -96,12 +131,51 @@ class FaultRun {
     for (const victim of victims) {
       await sleep(this.#random.integer(150));
       this.#running.delete(victim);
-      await victim.process.end(how);
+      await this.#end(victim.process, how);
     }
     for (const { member, leaseId } of victims) {
       const { process } = await this.#start(member);
       await process.call('revokeLease', leaseId);
     }
+  }
+
+  async #end(process: SharingProcess, how: (typeof endings)[number]): Promise<void> {
+    for (const warning of await process.call('warnings')) assert.match(warning, expectedWarning);
+    await process.end(how);
+  }
+
+  /** The new process finds the lock free. It replaces `guest` afterwards. */
+  async #startDuringCopy(host: Worker, guest: Worker): Promise<void> {
+    const copy = join(this.#processes.directory, `copy-${this.#startCount}`);
+    const [go, process] = [`${copy}.go`, await this.#load()];
+    const copying = host.process.call(
+      'copyAndBlock',
+      host.member.dataDir ?? this.#processes.dataDir,
+      copy,
+      go,
+    );
+    await eventually('the host has copied', () => assert.ok(existsSync(join(copy, 'identity.json'))));
+    const opening = this.#open(process, host.member, this.#drawOptions());
+    await sleep(500);
+    await writeFile(go, '');
+    await Promise.all([copying, opening]);
+    this.#running.delete(guest);
+    await this.#end(guest.process, 'kill');
+    await process.call('revokeLease', guest.leaseId);
+  }
+
+  /** Opens a restore of the backup, once that has the revision of the last write. */
+  async #restore(): Promise<SharingProcess> {
+    const revision = Math.max(...[...this.#reported.values()].map((progress) => progress.revision));
+    const dataDir = join(this.#processes.directory, 'restored');
+    await eventually(`the backup has revision ${revision}, with the seed ${seed}`, async () => {
+      await rm(dataDir, { recursive: true, force: true });
+      await restoreMemberAt(
+        { dataDir },
+        { url: this.#service().backupUrl ?? '', revision, bumpRevision: 1_000_000 },
+      );
+    });
+    return this.#processes.open({ dataDir });
   }
 
   async #pauseHost(host: Worker): Promise<void> {
@@ -140,14 +214,17 @@ class FaultRun {
     await Promise.all(workers.map(awaitOne));
   }
 
-  async #checkStore(): Promise<void> {
+  async #stopLoad(): Promise<void> {
     const workers = [...this.#running];
     await Promise.all(workers.map(async ({ process }) => process.call('stopLoad')));
     await eventually('all watches have reached the same revision', async () => {
       const reports = await Promise.all(workers.map(async (worker) => this.#progressOf(worker)));
       assert.equal(new Set(reports.map(({ revision }) => revision)).size, 1);
     });
-    const { process } = this.#random.pick(workers);
+  }
+
+  async #checkStore(process: SharingProcess): Promise<void> {
+    const workers = [...this.#running];
     const read = async (key: string) => Number.parseInt((await process.call('get', key)) ?? '0', 10);
     let total = 0;
     for (let number = 1; number <= this.#startCount; number += 1) {

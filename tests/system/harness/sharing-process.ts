@@ -155,8 +155,11 @@ export async function hostOf<Commands extends CommandTable<Commands>>(
   return eventually('a process hosts the member', async () => {
     const answers = await Promise.all(processes.map(async (each) => each.isHost()));
     const [host, second] = processes.filter((_, index) => answers[index]);
-    if (second !== undefined) throw new HopelessError(`both ${host?.pid} and ${second.pid} host the member`);
     assert.ok(host !== undefined);
+    // A handover can fall between two answers.
+    if (second !== undefined && (await host.isHost()) && (await second.isHost()) && (await host.isHost()))
+      throw new HopelessError(`both ${host.pid} and ${second.pid} host the member`);
+    assert.equal(second, undefined);
     return host;
   });
 }

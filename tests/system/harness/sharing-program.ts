@@ -1,6 +1,9 @@
 // A program that opens a shared data directory, and runs the commands of a `SharingProcess`. It also runs as a worker thread.
+import { closeSync, cpSync, existsSync, openSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { parentPort } from 'node:worker_threads';
 import { type EmbeddedMember, type OpenMemberOptions, openMember } from 'quorate';
+import { Release } from './releases.ts';
 import { serveCommands } from './sharing-commands.ts';
 import { SharingLoad } from './sharing-load.ts';
 
@@ -9,13 +12,18 @@ const forAnHour = { ttlSeconds: 3_600, waitMs: patient.timeoutMs, ...patient };
 let member: EmbeddedMember;
 let load: SharingLoad | null = null;
 /** Only a process that runs the member gets its log. */
-let hasLogged = false;
-const record = (): void => void (hasLogged = true);
+let isHost = false;
+const record = (line: string): void => void (isHost = !line.endsWith(': stopped'));
+const warnings: string[] = [];
+const descriptors: number[] = [];
 let useHoldings: () => Promise<{ terms: number; live: string | undefined }>;
 
 const commands = {
-  async open(options: OpenMemberOptions) {
-    member = await openMember({
+  /** With `commit`, it uses that release. */
+  async open(options: OpenMemberOptions, commit?: string) {
+    const release = commit === undefined ? null : await Release.of(commit);
+    const library = await release?.import<typeof import('quorate')>('cli', 'embedded/index');
+    member = await (library?.openMember ?? openMember)({
       shared: true,
       logger: { info: record, warn: record, error: record },
       ...options,
@@ -23,7 +31,31 @@ const commands = {
   },
   ready: async () => member.ready,
   failed: async () => (await member.failed).message,
-  isHost: () => hasLogged,
+  isHost: () => isHost,
+  /** From now on, warnings are kept for `warnings`, and not printed. */
+  keepWarnings() {
+    process.removeAllListeners('warning').on('warning', ({ message }) => warnings.push(message));
+  },
+  warnings: () => warnings,
+  /** Copies the directory, which drops this process's lock, and hides the process as another container would. Blocks until the file `go` exists. */
+  copyAndBlock(dataDir: string, copy: string, go: string) {
+    cpSync(join(dataDir, 'lock'), join(copy, 'lock'));
+    rmSync(join(dataDir, 'lock.pid'), { force: true });
+    cpSync(join(dataDir, 'identity.json'), join(copy, 'identity.json'));
+    while (!existsSync(go)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+  },
+  /** Opens files until only `left` descriptors are free. */
+  useUpDescriptors(left: number) {
+    try {
+      for (;;) descriptors.push(openSync(import.meta.filename, 'r'));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EMFILE') throw error;
+    }
+    for (const descriptor of descriptors.splice(0, left)) closeSync(descriptor);
+  },
+  freeDescriptors() {
+    for (const descriptor of descriptors.splice(0)) closeSync(descriptor);
+  },
   get: async (key: string, call = patient) => (await member.client.get(key, call))?.text(),
   put: async (key: string, value: string, call = patient) => void (await member.client.put(key, value, call)),
   increment: async (key: string) => member.client.increment(key, 1, patient),
@@ -66,6 +98,7 @@ const commands = {
   progress: () => load?.progress(),
   stopLoad: async () => load?.stop(),
 
+  closeMember: async () => member.close(),
   /** Nothing but the member could keep the program running afterwards. */
   async close() {
     load?.expectClose();

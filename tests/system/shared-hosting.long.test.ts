@@ -1,0 +1,183 @@
+/** Which process hosts a shared directory, beside other programs, other releases and deployments. */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { cp, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { runCommand, succeed } from './harness/command.ts';
+import { eventually } from './harness/eventually.ts';
+import { missingRelease, Release } from './harness/releases.ts';
+import {
+  hostOf,
+  programArguments,
+  type SharingProcess,
+  SharingProcesses,
+} from './harness/sharing-process.ts';
+
+const previous = '919551ce';
+const backupOf = ({ directory }: SharingProcesses) => ({
+  backupUrl: pathToFileURL(join(directory, 'backup')).href,
+});
+const replaced = /was deleted, moved, replaced or unmounted/;
+
+describe('the host of a shared directory', {
+  skip: process.platform !== 'linux' && 'needs signals and prlimit',
+}, () => {
+  test('gets no second host when it has lost its lock, with shared or without it', async () => {
+    await using processes = await SharingProcesses.create();
+    const { dataDir, directory } = processes;
+    const [host, second, unshared] = [await processes.open(), processes.start(), processes.start()];
+    assert.equal(await host.call('increment', 'n'), 1);
+    const [copy, go] = [join(directory, 'copy'), join(directory, 'go')];
+    const copying = Promise.allSettled([host.call('copyAndBlock', dataDir, copy, go)]);
+    await eventually('the host has copied', () => assert.ok(existsSync(join(copy, 'identity.json'))));
+    await assert.rejects(unshared.call('open', { dataDir, shared: false }), { code: 'locked' });
+    const command = join(import.meta.dirname, '../../bin/quorate.js');
+    for (const words of [
+      [
+        'serve',
+        '--listen-client-urls=http://127.0.0.1:0',
+        '--listen-peer-urls=http://127.0.0.1:0',
+        '--initial-advertise-peer-urls=http://127.0.0.1:1',
+      ],
+      ['recover', '--force-new-cluster', '--yes'],
+    ]) {
+      const { stderr } = await runCommand(process.execPath, [
+        ...programArguments,
+        command,
+        ...words,
+        '--data-dir',
+        dataDir,
+      ]);
+      assert.match(stderr, /is in use by another process/);
+    }
+    await assert.rejects(second.call('open', { dataDir }), { code: 'locked', message: /paused or blocked/ });
+    await writeFile(go, '');
+    assert.equal((await copying)[0].status, 'fulfilled');
+    await second.call('open', { dataDir });
+    assert.deepEqual([await second.call('increment', 'n'), await hostOf([host, second])], [2, host]);
+  });
+
+  test('is not followed into a copy that has replaced the directory', async () => {
+    await using processes = await SharingProcesses.create();
+    const { dataDir, directory } = processes;
+    await (await processes.open()).end('close');
+    await cp(dataDir, join(directory, 'copy'), { recursive: true });
+    const [host, worker, late] = [await processes.open(), await processes.open(), await processes.open()];
+    for (const each of [host, late]) each.signal('SIGSTOP');
+    await rename(dataDir, join(directory, 'old'));
+    await rename(join(directory, 'copy'), dataDir);
+    await host.kill();
+    assert.match(await worker.call('failed'), replaced);
+    await processes.open();
+    late.signal('SIGCONT');
+    assert.match(await late.call('failed'), replaced);
+  });
+
+  test('gives each process its rank, but a paused successor delays nobody for long', async () => {
+    await using processes = await SharingProcesses.create();
+    const host = await processes.open(backupOf(processes));
+    const [other, successor] = [await processes.open(), await processes.open(backupOf(processes))];
+    await successor.call('increment', 'n');
+    // The rank is a preference, which a slow successor may lose. A paused rival cannot win.
+    other.signal('SIGSTOP');
+    await host.end('close');
+    assert.equal(await successor.call('increment', 'n'), 2);
+    other.signal('SIGCONT');
+    const paused = await processes.open(backupOf(processes));
+    await Promise.all([other, paused].map(async (each) => each.call('increment', 'n')));
+    paused.signal('SIGSTOP');
+    await successor.end('kill');
+    assert.equal(await other.call('increment', 'n'), 5);
+    // It has a backup, so it gets the member when it runs again.
+    paused.signal('SIGCONT');
+    await eventually('the handover is done', async () => assert.equal(await hostOf([other, paused]), paused));
+  });
+
+  test('can take over while the installed files are missing', async () => {
+    await using processes = await SharingProcesses.create();
+    const { dataDir, directory } = processes;
+    const [script, removed] = [join(directory, 'script.mjs'), join(directory, 'removed')];
+    const options = { dataDir, shared: true, engine: 'segments', ...backupOf(processes) };
+    const lines = [
+      `import { registerHooks } from 'node:module';`,
+      `const { openMember } = await import(${JSON.stringify(import.meta.resolve('quorate'))});`,
+      `const member = await openMember(${JSON.stringify(options)});`,
+      `registerHooks({ resolve(name, context, next) {`,
+      `  if (name.startsWith('node:')) return next(name, context);`,
+      `  throw new Error('the file of ' + name + ' is missing');`,
+      `} });`,
+      `const { writeFileSync, readFileSync } = process.getBuiltinModule('node:fs');`,
+      `writeFileSync(${JSON.stringify(removed)}, '');`,
+      `do await member.client.increment('n', 1, { timeoutMs: 240_000 });`,
+      `while (Number(readFileSync(${JSON.stringify(join(dataDir, 'lock.pid'))}, { flag: 'a+' })) !== process.pid);`,
+      `await member.client.increment('n', 1, { timeoutMs: 240_000 });`,
+      `await member.close();`,
+    ];
+    await writeFile(script, lines.join('\n'));
+    const host = await processes.open(backupOf(processes));
+    const running = succeed(process.execPath, [...programArguments, script]);
+    await eventually('the script has opened the store', () => assert.ok(existsSync(removed)));
+    await host.kill();
+    assert.equal((await running).stderr, '');
+  });
+
+  test('takes over after a lack of descriptors, however few were left', async () => {
+    await using processes = await SharingProcesses.create();
+    const [host, worker] = [processes.start(), processes.start()];
+    await worker.call('isHost');
+    await succeed('prlimit', [`--pid=${worker.pid}`, '--nofile=256']);
+    // Each port takes a descriptor, so a start runs out of them although it had enough to begin.
+    const listenClientUrls = Array.from({ length: 10 }, (_, at) => `http://127.0.0.${at + 1}:0`);
+    for (const [engine, ports, left] of [
+      ...[0, 1, 3].map((few) => ['sqlite', [], few] as const),
+      ...[6, 7, 8, 9].map((few) => ['lmdb', [], few] as const),
+      ...[16, 17, 18, 19, 20, 21].map((few) => ['sqlite', listenClientUrls, few] as const),
+    ]) {
+      const options = {
+        dataDir: join(processes.directory, `${engine}-${left}`),
+        engine,
+        listenClientUrls: ports,
+      };
+      for (const each of [host, worker]) await each.call('open', options);
+      assert.equal(await worker.call('increment', 'n'), 1);
+      await worker.call('useUpDescriptors', left);
+      await host.call('closeMember');
+      await sleep(500);
+      await worker.call('freeDescriptors');
+      assert.equal(await worker.call('increment', 'n'), 2, `with ${left} descriptors`);
+      await worker.call('closeMember');
+    }
+  });
+
+  test('shares the directory with release 0.7.0, in both roles', {
+    skip: missingRelease(previous),
+  }, async () => {
+    await using processes = await SharingProcesses.create();
+    await Release.of(previous);
+    const openOld = async (): Promise<SharingProcess> => {
+      const old = processes.start();
+      await old.call('open', { dataDir: processes.dataDir }, previous);
+      return old;
+    };
+    const old = await openOld();
+    // An old host tells nothing, so it causes neither a handover nor a warning.
+    const service = await processes.open(backupOf(processes));
+    assert.deepEqual([await service.call('increment', 'n'), await hostOf([old, service])], [1, old]);
+    await service.end('close');
+    const plain = await processes.open();
+    await old.end('close');
+    const follower = await openOld();
+    await follower.call('hold', 'old');
+    assert.equal(await hostOf([plain, follower]), plain);
+    // An old process tries the lock as soon as its connection ends, and must not win a handover.
+    const next = await processes.open(backupOf(processes));
+    assert.equal((await follower.call('useHoldings')).terms, 1);
+    assert.notEqual(await hostOf([plain, follower, next]), follower);
+    await plain.kill();
+    await next.kill();
+    assert.equal(await follower.call('increment', 'n'), 2);
+  });
+});
