@@ -98,7 +98,7 @@ class Machine implements AsyncDisposable {
       path: 'renewals',
       found: this.content.slice(),
       hasOutsideOwners: this.#host === 'shared',
-      clockStepMs: this.seenStepMs,
+      clockStepMs: () => this.seenStepMs,
       now: () => {
         const awakeMs = clock.monotonicMs() - this.bootMs;
         const uptimeMs = awakeMs + this.sleptMs;
@@ -171,6 +171,15 @@ describe('an ownership lease with a renewal file', () => {
       assert.equal(await machine.minutesLeft(lock), 8);
     });
   }
+
+  test('ignores a step that the new host has seen, although its monotonic clock has another origin', async () => {
+    await using machine = await startWithLock();
+    await machine.restart('shared', 2, () => {
+      machine.aheadMs = machine.seenStepMs = dayMs;
+      machine.bootMs -= dayMs;
+    });
+    assert.equal(await machine.minutesLeft(lock), 8);
+  });
 
   test('loses only one downtime to a clock that is set back', async () => {
     await using machine = await startWithLock();

@@ -101,12 +101,16 @@ export class OwnershipTimes implements Feature {
     const at = this.#file.now();
     const countsDowntime = this.isAlone && term === this.#openedTerm + 1;
     const records: RenewalRecord[] = [];
+    const unstepped = { ...at, wallMs: at.wallMs - this.#file.clockStepMs() };
     this.#term = term;
     this.#inheritedMs = new WeakMap();
     for (const lease of this.#driver.store.leases()) {
       if (!isOwnershipLease(lease.id)) continue;
       const found = countsDowntime ? this.#found.get(lease.id) : undefined;
-      const remainingMs = Math.min(lease.remainingMs, countsDowntime ? this.#leftMs(lease, at) : Infinity);
+      const remainingMs = Math.min(
+        lease.remainingMs,
+        countsDowntime ? this.#leftMs(lease, unstepped) : Infinity,
+      );
       if (countsDowntime) this.#inheritedMs.set(lease, remainingMs);
       records.push({ id: lease.id, term, remainingMs, at, ownerMaySurvive: found?.ownerMaySurvive ?? true });
     }
@@ -122,8 +126,7 @@ export class OwnershipTimes implements Feature {
   #leftMs(lease: Lease, now: MachineTime): number {
     const found = this.#found.get(lease.id);
     if (found !== undefined) return found.remainingMs - elapsedSince(found, now);
-    const wallMs = now.wallMs - this.#file.clockStepMs;
-    return endTimeAt(lease, wallMs) - wallMs;
+    return endTimeAt(lease, now.wallMs) - now.wallMs;
   }
 
   #record(id: bigint, remainingMs: number, ownerMaySurvive: boolean): void {
@@ -150,7 +153,7 @@ export class OwnershipTimes implements Feature {
     } catch (error) {
       this.#empty();
       const message = 'cannot record the renewals of locks, so the next downtime may not count for them';
-      if (!this.#hasWarned) this.#driver.logger.warn({ err: error }, message);
+      if (!this.#hasWarned) this.#driver.logger.warn({ err: error, standing: 'renewals' }, message);
       this.#hasWarned = true;
     }
   }

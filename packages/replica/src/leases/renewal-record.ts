@@ -16,6 +16,8 @@ export const recordBytes = 64;
 const checksumAt = recordBytes - 4;
 /** A power loss can lose the records of so long. Linux writes its cache back after about 35 seconds. */
 const unflushedMaxMs = 60_000;
+/** Bun and Deno report the uptime in whole seconds. */
+const uptimeStepMs = 1_000;
 
 /** How much of the promised time is certainly over at `now`. Decision 0037 has the argument. */
 export function elapsedSince({ at, ownerMaySurvive }: RenewalRecord, now: MachineTime): number {
@@ -23,7 +25,7 @@ export function elapsedSince({ at, ownerMaySurvive }: RenewalRecord, now: Machin
   const runMs =
     now.awakeMs === null || at.awakeMs === null ? now.uptimeMs - at.uptimeMs : now.awakeMs - at.awakeMs;
   // That clock goes back only at a boot, which no owner survives.
-  if (ownerMaySurvive && runMs >= 0) return Math.min(wallMs, runMs);
+  if (ownerMaySurvive && runMs > -uptimeStepMs) return Math.min(wallMs, Math.max(0, runMs));
   // If the machine has booted since the record, a later renewal may have missed the disk.
   return Math.min(wallMs, Math.max(now.uptimeMs, wallMs - unflushedMaxMs));
 }

@@ -18,7 +18,7 @@ export interface RenewalFile {
   /** Whether the owners of leases can be other processes than the member's. */
   readonly hasOutsideOwners: boolean;
   /** By how much this process has seen the wall clock step ahead before it started the member, in milliseconds. */
-  readonly clockStepMs: number;
+  readonly clockStepMs: () => number;
   now(): MachineTime;
   write(source: Uint8Array, position: number): void;
   empty(): void;

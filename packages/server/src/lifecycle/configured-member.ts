@@ -233,7 +233,7 @@ async function openRenewalFile(
     logger,
     creates: isEmbeddedAlone,
     hasOutsideOwners: !isEmbeddedAlone || directoryHost !== undefined,
-    clockStepMs: directoryHost?.clockStepMs() ?? 0,
+    clockStepMs: () => directoryHost?.clockStepMs() ?? 0,
   });
 }
 

@@ -14,7 +14,7 @@ async function setUp(context: TestContext) {
     fileSystem: new NodeFileSystem(),
     logger: silentLogger,
     hasOutsideOwners: true,
-    clockStepMs: 0,
+    clockStepMs: () => 0,
   };
   const open = async (creates: boolean) => NodeRenewalFile.open(directory, { ...options, creates });
   return { directory, path: join(directory, 'renewals'), open };

@@ -1,6 +1,5 @@
 import { closeSync, constants, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { uptime } from 'node:os';
-import { hrtime, uptime as processUptime } from 'node:process';
 import type { Logger } from '@quorate/replica';
 import type { MachineTime, RenewalFile } from '@quorate/replica/internal';
 import type { FileSystem } from '@quorate/storage';
@@ -21,7 +20,7 @@ export class NodeRenewalFile implements RenewalFile {
   readonly path: string;
   readonly found: Uint8Array;
   readonly hasOutsideOwners: boolean;
-  readonly clockStepMs: number;
+  readonly clockStepMs: () => number;
   readonly #descriptor: number;
 
   /** Opens the file in the directory of the state machine. Null if there is none, or if it cannot be used. Never rejects. */
@@ -41,7 +40,10 @@ export class NodeRenewalFile implements RenewalFile {
       await (await fileSystem.open(path, 'create')).close();
       return NodeRenewalFile.#openExisting(path, options);
     } catch (error) {
-      logger.warn({ err: error }, `cannot use ${path}, so each renewal of a new lock is a write to the log`);
+      logger.warn(
+        { err: error, standing: 'renewals' },
+        `cannot use ${path}, so each renewal of a new lock is a write to the log`,
+      );
       return null;
     }
   }
@@ -65,8 +67,8 @@ export class NodeRenewalFile implements RenewalFile {
   }
 
   now(): MachineTime {
-    const ageMs = processUptime() * 1000;
-    const hrtimeMs = Number(hrtime.bigint()) / 1e6;
+    const ageMs = process.uptime() * 1000;
+    const hrtimeMs = Number(process.hrtime.bigint()) / 1e6;
     const awakeMs = hrtimeMs - ageMs > bootLeadMinMs ? hrtimeMs : null;
     return { wallMs: Date.now(), uptimeMs: uptime() * 1000, awakeMs };
   }

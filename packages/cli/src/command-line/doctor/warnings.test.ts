@@ -39,6 +39,7 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'replica/src/integrity/corruption-check.ts': [recurs, 'alarms'],
   'replica/src/integrity/state-repair.ts': ['data'],
   'replica/src/leases/expiry-gate.ts': ['clock'],
+  'replica/src/leases/ownership-times.ts': [down],
   'replica/src/member-data.ts': [event, down, event],
   'replica/src/membership/start/bootstrap-guard.ts': ['backup', 'backup'],
   'replica/src/opening/restore-state.ts': [event, event, event, down],
@@ -52,6 +53,7 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'server/src/fronts/http/http-server.ts': [recurs],
   'server/src/fronts/memcached/connection.ts': [recurs],
   'server/src/lifecycle/announce.ts': ['tls'],
+  'server/src/lifecycle/backup/new-history-warning.ts': [event],
   'server/src/lifecycle/change-engine.ts': [event],
   'server/src/lifecycle/joining/replace-member.ts': [down, event],
   'server/src/lifecycle/joining/replacement-request.ts': [event],
@@ -64,7 +66,7 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'server/src/network/tls/current-credentials.ts': ['certificate'],
   'server/src/observability/audit-log.ts': [down, event],
   'server/src/platform/guarded-file-system.ts': [down],
-  'server/src/server.ts': ['log'],
+  'server/src/server.ts': [down, 'log'],
 };
 
 const packages = join(import.meta.dirname, '../../../..');
@@ -105,6 +107,7 @@ test('every standing warning can be resolved, or is known to last until a restar
     'force-new-cluster',
     'founding-note',
     'publication',
+    'renewals',
     'reused-revisions',
     'shared-backup',
   ];
