@@ -280,6 +280,10 @@ test('every write refuses an invalid Date at any depth, but a view that stores t
     [z.object({ days: z.array(z.array(z.coerce.date())) }), { days: [[new Date(0), at]] }],
     [nullable, { toJSON: () => ({ at }) }],
     [nullable, { at, toJSON: () => ({ at: at.toJSON() }) }],
+    [z.looseObject({}), { at }],
+    [z.object({ at: z.coerce.date().catch(new Date(5)) }), { at }],
+    [z.object({ at: z.any().transform((at) => at ?? undefined) }), { at }],
+    [z.preprocess(({ old, at }) => ({ at: at ?? old }), nullable), { old: at }],
   ] as [StandardSchema, unknown][]) {
     for (const write of Object.values(writes)) {
       await assert.rejects(write(client.values('', schema, output), 'k', given, client), {
@@ -291,6 +295,22 @@ test('every write refuses an invalid Date at any depth, but a view that stores t
   assert.equal(await client.get('k'), null);
   await client.values('', nullable).put('k', { at });
   assert.deepEqual(await client.values('').get('k'), { at: null });
+});
+
+test('what the schema strips may have an invalid Date or a hidden field', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const at = new Date(Number.NaN);
+  const session = instance({ cookie: 's3cret' }, () => ({}));
+  const given = { name: 'a', at, rows: [{ at }], session, row: { at, toJSON: () => ({ at: null }) } };
+  for (const schema of [
+    z.object({ name: z.string(), id: z.string().default(randomUUID) }),
+    v.object({ name: v.string() }),
+    type({ name: 'string', '+': 'delete' }),
+  ] as StandardSchema[]) {
+    const view = cluster.client.values('', schema, output);
+    assert.deepEqual(await warningsOf(() => view.put('k', given)), []);
+    assert.partialDeepStrictEqual(await view.get('k'), { name: 'a' });
+  }
 });
 
 /** An instance with these fields, whose `toJSON` returns what `show` makes of them. */

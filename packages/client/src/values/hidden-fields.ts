@@ -12,6 +12,13 @@ import { classOf } from './stored-output.ts';
 /** A field that the JSON lacks, or has with another value. `owner` is the class of the object that has the field. */
 export type HiddenField = { readonly path: Path; readonly owner: string; readonly value: unknown };
 
+/** What a view that stores the output looks for while it serializes a value. */
+export type Search = {
+  readonly hidden: HiddenField[];
+  /** Returns what to write for an invalid Date, or throws. Its JSON is `null`, which a schema may accept, or turn into 1970. */
+  readonly replaceInvalidDate: (name: string) => string;
+};
+
 /** The JSON of a date or a decimal. Libraries keep caches and the parsed text in the fields of such an object. */
 const dateOrDecimal = /^(\d{4}-\d\d-\d\d(T.*)?|[+-]?\d+(\.\d+)?(e[+-]?\d+)?)$/i;
 
@@ -22,25 +29,26 @@ const comparedObjectsMax = 1_000;
 const warnedFields = new Set<string>();
 const warnedFieldsMax = 64;
 
-/** Throws a TypeError for an invalid Date. Its JSON is `null`, which a schema may accept, or turn into 1970. */
-export function refuseInvalidDate(name: string, value: unknown): void {
-  if (isDate(value) && Number.isNaN(value.getTime()))
-    throw new TypeError(`${name === '' ? 'it' : JSON.stringify(name)} is an invalid Date`);
+export function isInvalidDate(value: unknown): boolean {
+  return isDate(value) && Number.isNaN(value.getTime());
 }
 
-/** Adds the fields of `value` that its parsed JSON lacks or changes to `found`. Throws if an invalid Date became `null`. */
-export function findHiddenFields(value: unknown, json: unknown, found: HiddenField[], path: Path = []): void {
+/** Adds the fields of `value` that its parsed JSON lacks or changes to `search`. Replaces each `null` that was an invalid Date. */
+export function findHiddenFields(value: unknown, json: unknown, search: Search, path: Path = []): void {
   if (!isBranch(value) || ArrayBuffer.isView(value)) return;
   if (!isBranch(json) && dateOrDecimal.test(String(json)) && 'toJSON' in value) return;
   for (const [name, field] of fieldsOf(value)) {
-    const written = isBranch(json) ? writtenField(json, name) : undefined;
+    const written = isBranch(json) ? childOf(json, writtenName(json, name)) : undefined;
     if (typeof json === 'string' && isPartOf(json, field)) continue;
-    if (written === null) refuseInvalidDate(name, field);
+    if (isBranch(json) && written !== undefined && isInvalidDate(field)) {
+      if (written === null) Reflect.set(json, writtenName(json, name), search.replaceInvalidDate(name));
+      continue;
+    }
     if (field === written) continue;
     if (isBranch(field) && isSearchable(field, written))
-      findHiddenFields(field, written, found, [...path, name]);
+      findHiddenFields(field, written, search, [...path, name]);
     else if (!isWrittenAs(field, written))
-      found.push({ path: [...path, name], owner: classOf(value), value: field });
+      search.hidden.push({ path: [...path, name], owner: classOf(value), value: field });
   }
 }
 
@@ -50,6 +58,8 @@ export function warnOfLostFields(key: string, hidden: readonly HiddenField[], re
   for (const { path, owner, value } of hidden) {
     const id = `${owner}.${path.findLast((step) => !/^\d+$/.test(step))}`;
     if (warnedFields.has(id) || warnedFields.size >= warnedFieldsMax) continue;
+    // If the object that had the field is missing too, the schema has stripped it.
+    if (path.slice(0, -1).reduce(dataOf, readBack) === undefined) continue;
     if (isSame(value, path.reduce(dataOf, readBack), new Set())) continue;
     warnedFields.add(id);
     lost.push(JSON.stringify(path.join('.')));
@@ -74,8 +84,8 @@ function dataOf(object: unknown, name: string): unknown {
 }
 
 /** A field such as `_name` is usually written as `name`. */
-function writtenField(json: object, name: string): unknown {
-  return childOf(json, Object.hasOwn(json, name) ? name : name.replace(/^_+/, ''));
+function writtenName(json: object, name: string): string {
+  return Object.hasOwn(json, name) ? name : name.replace(/^_+/, '');
 }
 
 /** Whether an object that is written as this text has kept the field. Bytes may have any encoding. */
