@@ -105,6 +105,25 @@ describe('a process of root', { skip: process.geteuid?.() !== 0 && 'it needs roo
     }
     assert.deepEqual([uidOf(path, 'file'), uidOf(path, 'folder')], [service + 5, service + 5]);
   });
+
+  test('keeps what it could not open as a file of another user', (context) => {
+    // As in a container that has dropped all capabilities but that to change owners.
+    const limited = ['--inh-caps=-all', '--bounding-set=-all,+chown', process.execPath];
+    if (spawnSync('setpriv', [...limited, '--version']).status !== 0) return context.skip('it needs setpriv');
+    const path = folderOf(context, service);
+    fs.chmodSync(path, 0o777);
+    const program = `
+      const owner = (await import(process.argv[1])).StoreOwner.of('.');
+      owner.createDirectorySync('folder', 0o700);
+      owner.createFileSync('folder/file', 0o600);
+      fs.writeFileSync('folder/file', 'written');
+      net.createServer().listen('folder/socket');
+      owner.giveSocket('folder/socket');
+      net.connect('folder/socket', () => process.exit(0));`;
+    const args = ['--input-type=module', '-e', program, import.meta.resolve('./store-owner.ts')];
+    const { status, stderr } = spawnSync('setpriv', [...limited, ...args], { cwd: path, encoding: 'utf8' });
+    assert.equal(status, 0, stderr);
+  });
 });
 
 test('a restore takes a directory with the draft of a killed process for empty', async (context) => {

@@ -15,7 +15,7 @@ const writableByOthers = 0o022;
  *
  * A file or folder is created as an empty draft, changes its owner through its descriptor, and only then gets its name. So root
  * never gives away what existed before or what a link points to, and a kill leaves at most a draft that nothing opens. If the
- * system forbids the change, root keeps the file. Other errors of the system are thrown.
+ * system forbids the change, or would then lock root out, root keeps the file. Other errors of the system are thrown.
  */
 export class StoreOwner {
   readonly #uid: number;
@@ -103,8 +103,8 @@ export class StoreOwner {
   /** Gives away a socket that this process has just bound. The descriptor of a socket does not refer to its file. */
   giveSocket(path: string): void {
     const found = fs.lstatSync(path);
-    if (found.isSocket() && found.nlink === 1 && this.#mayHaveFilesIn(dirname(path)))
-      isAllowed(() => fs.lchownSync(path, this.#uid, this.#gid));
+    if (found.isSocket() && found.nlink === 1)
+      this.#change(path, found, (uid, gid) => fs.lchownSync(path, uid, gid));
   }
 
   #createInPlace(path: string, mode: number): void {
@@ -117,7 +117,14 @@ export class StoreOwner {
   }
 
   #give(descriptor: number, path: string): void {
-    if (this.#mayHaveFilesIn(dirname(path))) isAllowed(() => fs.fchownSync(descriptor, this.#uid, this.#gid));
+    this.#change(path, fs.fstatSync(descriptor), (uid, gid) => fs.fchownSync(descriptor, uid, gid));
+  }
+
+  #change(path: string, before: fs.Stats, chown: (uid: number, gid: number) => void): void {
+    if (!this.#mayHaveFilesIn(dirname(path)) || !isAllowed(() => chown(this.#uid, this.#gid))) return;
+    // In a container, root may have the capability to change owners, but not that to open the files of others.
+    if (!isAllowed(() => fs.accessSync(path, fs.constants.R_OK | fs.constants.W_OK)))
+      chown(before.uid, before.gid);
   }
 
   /** A link may lead to another disk of the owner. It must not get the owner a file in a folder where that user cannot write. */
