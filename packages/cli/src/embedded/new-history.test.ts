@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -41,7 +41,7 @@ async function lostStore(context: TestContext, kind: 'backup-url' | 'backup-dir'
     kind === 'backup-url'
       ? restoreMemberAt({ dataDir }, { url })
       : restoreMember({ dataDir }, { file: saved });
-  return { dataDir, backup, warnings, run, restore };
+  return { dataDir, saved, backup, warnings, run, restore };
 }
 
 for (const kind of ['backup-url', 'backup-dir'] as const) {
@@ -72,3 +72,14 @@ for (const kind of ['backup-url', 'backup-dir'] as const) {
     assert.deepEqual(warnings, []);
   });
 }
+
+test('a failed search of the bucket for an older history gives a warning, because it is not repeated', {
+  skip: process.platform === 'win32' && 'it needs a symbolic link',
+}, async (context) => {
+  const { saved, backup, warnings, run } = await lostStore(context, 'backup-url');
+  await run({});
+  const loop = join(saved, 'restores');
+  symlinkSync(loop, loop);
+  await run(backup);
+  assert.match(warnings.join(), /new history, and could not look for an older one/);
+});

@@ -63,7 +63,12 @@ export class NewHistoryWarning implements HistoryObserver {
     if (member === null || guard?.options.backup === undefined || guard.covers('backup-url')) return;
     await searchBucket(guard.options.backup, this.#query(member, startMs)).then(
       (found) => this.#warn(found),
-      (error: unknown) => this.#giveUp(error),
+      (error: unknown) => {
+        // Once the history has a chain, no start searches again.
+        if (this.#stopped.signal.aborted) return;
+        const message = `begins to back up a new history, and could not look for an older one beside it: ${messageOf(error)}. If this store lacks data, see "quorate backup list"`;
+        this.#logger.warn({ code: 'new-history', err: error }, message);
+      },
     );
   }
 
@@ -107,7 +112,7 @@ export class NewHistoryWarning implements HistoryObserver {
     return true;
   }
 
-  /** Only a debug message, because the code that writes to a failing disk, bucket or folder reports it. */
+  /** Only a debug message, because the code that writes to a failing disk or folder reports it. */
   #giveUp(error: unknown): false {
     this.#logger.debug(
       { err: error },
