@@ -127,3 +127,22 @@ describe('root leaves nothing of its own', { skip: process.geteuid?.() !== 0 && 
     assert.equal(await readAsService({ dataDir: missing }), 'blue');
   });
 });
+
+test("a snapshot that root saves through a store's socket into a folder of its owner goes to that owner", {
+  skip: process.geteuid?.() !== 0 && 'it needs root',
+}, async (context) => {
+  const { root, dataDir } = site(context);
+  await using member = await openMember({ dataDir, shared: true, engine: 'memory' });
+  await member.ready;
+  const command = ['--conditions=quorate-source', join(import.meta.dirname, '../../bin/quorate.js')];
+  const owners: number[] = [];
+  for (const uid of [service, service + 1]) {
+    const folder = fs.mkdtempSync(join(root, 'saved-'));
+    fs.chownSync(folder, uid, uid);
+    const file = join(folder, 'by-hand.snapshot');
+    const options = ['--endpoints', `unix://${dataDir}/sockets/client.sock`, '--timeout', '2m'];
+    await promisify(execFile)(process.execPath, [...command, 'snapshot', 'save', file, ...options]);
+    owners.push(fs.statSync(file).uid);
+  }
+  assert.deepEqual(owners, [service, 0]);
+});

@@ -1,6 +1,7 @@
 import { contentOfStream } from '@quorate/backup/internal/etcd-export';
 import type { CallOptions, QuorateClient, SnapshotPart } from '@quorate/client';
 import { saveBackup } from '@quorate/server';
+import { StoreOwner } from '@quorate/storage/internal/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { ClusterClock } from '../connection/cluster-clock.ts';
 import type { ProgressLine } from '../format/progress-line.ts';
@@ -43,7 +44,9 @@ export async function saveSnapshot(file: string, options: SaveOptions, cli: Invo
     await cli.print(options, { file, ...saved }, text + describeForEtcd(saved));
     return;
   }
-  const saved = await receive((pieces) => saveBackup(new NodeFileSystem(), path, pieces));
+  const saved = await receive((pieces, endpoint) =>
+    saveBackup(new NodeFileSystem(ownerOf(endpoint, path)), path, pieces),
+  );
   const { endpoint, sizeBytes, digest, header } = saved;
   const { index } = header.description;
   await cli.print(
@@ -51,6 +54,12 @@ export async function saveSnapshot(file: string, options: SaveOptions, cli: Invo
     { file, endpoint, sizeBytes, digest, index },
     `saved ${formatBytes(sizeBytes)} of ${endpoint} to ${file}\n`,
   );
+}
+
+/** To whom root gives the file. Only the socket of a shared directory shows whose store it is. */
+function ownerOf(endpoint: string, file: string): StoreOwner | null {
+  const dataDir = /^unix:(?:\/\/)?(.+)\/sockets\/client\.sock$/.exec(endpoint)?.[1];
+  return dataDir === undefined ? null : StoreOwner.ofFile(dataDir, file);
 }
 
 async function* piecesOf(parts: AsyncIterable<SnapshotPart>, line: ProgressLine): AsyncGenerator<Uint8Array> {
