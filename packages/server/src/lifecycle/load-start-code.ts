@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { importOnce } from '@quorate/protocol/internal';
 import { importJwtTokens } from '../authentication/open-tokens.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
@@ -20,7 +21,8 @@ export async function loadStartCode(configuration: ServerConfiguration): Promise
     // A start also opens the engine of the previous host, to move its data.
     importSqlite(),
     importSegments(),
-    engine === 'lmdb' && importLmdb(),
+    (engine === 'lmdb' || (engine === 'segments' && existsSync(`${configuration.dataDir}/state/data.mdb`))) &&
+      importLmdb(),
     (clientSecurity !== null || peerSecurity !== null) && importCertificates(),
     configuration.clusterSecret !== undefined && importSecretCredentials(),
     configuration.authToken.kind !== 'simple' && importJwtTokens(),

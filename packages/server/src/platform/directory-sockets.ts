@@ -1,5 +1,5 @@
 /**
- * `@quorate/server/internal/directory-sockets`: the two sockets of a shared data directory, for those who connect to them. It loads
+ * `@quorate/server/internal/directory-sockets`: the sockets of a shared data directory, for those who connect to them. It loads
  * nothing of the server, and can change in any release. On Windows they are named pipes, and each file has the name of its pipe.
  */
 import { once } from 'node:events';
@@ -22,6 +22,11 @@ export function hostSocketOf(dataDir: string): string {
   return join(dataDir, 'sockets', 'host.sock');
 }
 
+/** A host that has handed over listens here until the next host is known. It sends the same as the host's socket. */
+export function handoverSocketOf(dataDir: string): string {
+  return join(dataDir, 'sockets', 'handover.sock');
+}
+
 /** The result of an attempt to connect to the host. Only `nobody` says that there may be no host. */
 export type HostCall =
   | { readonly kind: 'connected'; readonly socket: Socket }
@@ -33,9 +38,9 @@ export type HostCall =
  * A socket that this user may not open counts as `nobody`, because a killed process of another user leaves one behind. So does
  * a full queue on macOS, which refuses the connection. The lock decides in both cases.
  */
-export async function callHost(dataDir: string): Promise<HostCall> {
+export async function callHost(dataDir: string, socketOf = hostSocketOf): Promise<HostCall> {
   try {
-    const socket = withSocketPath(hostSocketOf(dataDir), (path) => connect({ path }));
+    const socket = withSocketPath(socketOf(dataDir), (path) => connect({ path }));
     // The event `close` follows every error, and that is all that the caller needs later.
     socket.on('error', () => socket.destroy());
     await once(socket, 'connect');

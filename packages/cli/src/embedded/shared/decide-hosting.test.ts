@@ -79,6 +79,7 @@ test("successors rank by a backup, then by having all of the host's capabilities
     { capabilities: ['listeners', 'quota', 'engine'], openedMs: 3 },
     { capabilities: [], openedMs: 6 },
     { capabilities: ['listeners'], openedMs: 5 },
+    { capabilities: ['backup', 'listeners', 'quota'], openedMs: 7, hasFailedStart: true },
   ];
   assert.deepEqual(rankSuccessors(ranked.toReversed(), ['listeners', 'quota']), ranked);
 });

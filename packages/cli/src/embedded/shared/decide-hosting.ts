@@ -84,17 +84,21 @@ export function deservesHandover(own: readonly string[], host: readonly string[]
   return own.includes('backup') && !host.includes('backup') && hasAll(own, host);
 }
 
-export type Candidate = { readonly capabilities: readonly string[]; readonly openedMs: number };
+export type Candidate = {
+  readonly capabilities: readonly string[];
+  readonly openedMs: number;
+  readonly hasFailedStart: boolean;
+};
 
 /**
  * Sorts the processes that may host, the preferred successor first. The newest one is the last that a rolling deployment
- * replaces, so choosing it saves takeovers.
+ * replaces, so choosing it saves takeovers. One whose start has failed comes last, because another failure would be final for it.
  */
 export function rankSuccessors<Each extends Candidate>(
   candidates: readonly Each[],
   host: readonly string[],
 ): readonly Each[] {
-  const merit = ({ capabilities }: Each): number =>
-    (capabilities.includes('backup') ? 2 : 0) + (hasAll(capabilities, host) ? 1 : 0);
+  const merit = ({ capabilities, hasFailedStart }: Each): number =>
+    hasFailedStart ? -1 : (capabilities.includes('backup') ? 2 : 0) + (hasAll(capabilities, host) ? 1 : 0);
   return candidates.toSorted((left, right) => merit(right) - merit(left) || right.openedMs - left.openedMs);
 }

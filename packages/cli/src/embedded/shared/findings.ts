@@ -11,7 +11,7 @@ import { silenceHint } from './shared-view.ts';
 
 /** A `Finding` with its evidence. */
 export type Found =
-  | { readonly finding: 'connected'; readonly socket: Socket }
+  | { readonly finding: 'connected'; readonly socket: Socket; readonly isAtHandover?: true }
   | { readonly finding: Exclude<Finding, 'connected'>; readonly error?: unknown };
 
 /** About what a member with one client keeps open. */

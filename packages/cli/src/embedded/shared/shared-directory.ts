@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, toError } from '@quorate/protocol/internal/realms';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import { ServerError } from '@quorate/server/internal';
-import { callHost, lastHolderOf } from '@quorate/server/internal/directory-sockets';
+import { callHost, handoverSocketOf, lastHolderOf } from '@quorate/server/internal/directory-sockets';
 import { warnOnce } from '../member-configuration.ts';
 import type { OpenMemberOptions } from '../member-options.ts';
 import { capabilitiesOf } from './capabilities.ts';
@@ -24,7 +24,7 @@ import {
   type Introduction,
 } from './shared-state.ts';
 import { SharedView, silenceHint } from './shared-view.ts';
-import { Succession } from './succession.ts';
+import { runsBackup, Succession } from './succession.ts';
 
 /** The pause before the next look for a host. A new host listens within a few of them. */
 const retryPauseMs = 25;
@@ -34,6 +34,8 @@ const unsharedPauseMs = 500;
 const lingerMs = 100;
 /** After so many missed heartbeats, `openMember` gives up. Beats are counted, not timed, so that a pause of this process does not count. */
 const openBeatsMax = 100;
+/** After so many, a process stops waiting for a host that hands over. */
+const heldBeatsMax = 10;
 /** After asking for a handover so many times, `openMember` no longer waits for one. */
 const openAsksMax = 30;
 
@@ -59,6 +61,8 @@ export class SharedDirectory implements HostingProcess {
   #host: SharedHost | null = null;
   /** The host that this process was before a handover. It still has the connections of the other processes. */
   #formerHost: SharedHost | null = null;
+  /** Whether the last host fell silent while it handed over, so that this process must not wait for it. */
+  #skipsHandover = false;
   #tries = 0;
   #asks = 0;
   #lackingSinceMs: number | null = null;
@@ -96,6 +100,7 @@ export class SharedDirectory implements HostingProcess {
   }
 
   receiveOwn(state: HostState): void {
+    this.#succession.hosts(state, performance.now());
     this.#show(state);
     this.#review(null);
   }
@@ -124,6 +129,9 @@ export class SharedDirectory implements HostingProcess {
 
   async #findHost(): Promise<Found> {
     if (await this.#isReplaced()) return { finding: 'other-directory' };
+    const mayWait = this.#formerHost === null && !this.#succession.isChosen && !this.#skipsHandover;
+    const call = mayWait ? await callHost(this.configuration.dataDir, handoverSocketOf) : null;
+    if (call?.kind === 'connected') return { finding: 'connected', socket: call.socket, isAtHandover: true };
     // On Windows the lock comes first, because a copy of the directory names the original's pipe.
     const isLockFirst = process.platform === 'win32' && this.#hosting !== null;
     return isLockFirst && this.#succession.isTurn(performance.now())
@@ -163,7 +171,7 @@ export class SharedDirectory implements HostingProcess {
     });
     switch (action) {
       case 'follow':
-        return 'socket' in found ? this.#follow(found.socket) : null;
+        return 'socket' in found ? this.#follow(found.socket, found.isAtHandover === true) : null;
       case 'host':
         return this.#host === null && !this.view.hasEnded ? this.#becomeHost() : null;
       case 'hand-over':
@@ -247,8 +255,9 @@ export class SharedDirectory implements HostingProcess {
     return null;
   }
 
-  async #follow(socket: Socket): Promise<Found | null> {
+  async #follow(socket: Socket, isAtHandover: boolean): Promise<Found | null> {
     const { view } = this;
+    let isHeld = isAtHandover;
     // A directory that had no lock a moment ago has one now. A blocked host does not name itself.
     if (!view.hasOpened) await this.#isReplaced();
     view.holder = (await lastHolderOf(this.configuration.dataDir)) ?? view.holder;
@@ -260,12 +269,18 @@ export class SharedDirectory implements HostingProcess {
         if (isOfOriginal) return void socket.destroy();
         view.missedBeats = 0;
         if (state === null) return;
+        isHeld = state.isHandingOver === true && state.isChosen !== true;
+        if (state.isOpen) this.#skipsHandover = false;
         this.#receive(state);
         this.#review(socket);
       },
       ticked: (): void => {
         this.#missBeat();
         this.#review(socket);
+        // A former host that is paused has no member any more, and must not keep this process from the next host.
+        if (!isHeld || view.missedBeats < heldBeatsMax) return;
+        this.#skipsHandover = true;
+        socket.destroy();
       },
     };
     const hasAnswered = await followHost(socket, observer, view.ending);
@@ -293,7 +308,14 @@ export class SharedDirectory implements HostingProcess {
     if (socket.writableLength > 0) return;
     const { capabilities } = this;
     const mayHost = this.#hosting !== null;
-    const introduction: Introduction = { mayHost, capabilities, openedMs: this.#openedMs, asksForHandover };
+    const hasFailedStart = this.#handoverFailure !== null;
+    const introduction: Introduction = {
+      mayHost,
+      capabilities,
+      openedMs: this.#openedMs,
+      asksForHandover,
+      hasFailedStart,
+    };
     socket.write(`${JSON.stringify(introduction)}\n`);
   }
 
@@ -332,9 +354,7 @@ export class SharedDirectory implements HostingProcess {
     this.view.show(state.isOpen ? state : null);
     if (!state.isOpen || !state.isReady) return;
     this.#lackingSinceMs = null;
-    if (state.capabilities?.includes('backup') !== true) return;
-    this.#succession.sawBackup();
-    this.#handoverFailure = null;
+    if (runsBackup(state)) this.#handoverFailure = null;
   }
 
   /** Runs at each state and each heartbeat. `socket` leads to the host, and is null in the host itself. */

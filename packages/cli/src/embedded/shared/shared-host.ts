@@ -1,17 +1,18 @@
-import type { Socket } from 'node:net';
+import { rm } from 'node:fs/promises';
+import type { Server, Socket } from 'node:net';
 import { clearInterval, setInterval } from 'node:timers';
 import { messageOf, toError } from '@quorate/protocol/internal/realms';
 import { CleanupStack } from '@quorate/replica/internal';
 import { ServerError } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { DirectoryHost, WallClockWatch } from '@quorate/server/internal/directory-host';
-import { clientSocketOf, hostSocketOf } from '@quorate/server/internal/directory-sockets';
+import { clientSocketOf, handoverSocketOf, hostSocketOf } from '@quorate/server/internal/directory-sockets';
 import type { FileLock } from '@quorate/storage';
 import type { OpenMemberOptions } from '../member-options.ts';
 import { type RunningMember, runMember } from '../running-member.ts';
 import type { DirectoryIdentity } from './directory-identity.ts';
 import { type Guest, type GuestObserver, Guests } from './guests.ts';
-import { keepListening } from './shared-sockets.ts';
+import { keepListening, openServer } from './shared-sockets.ts';
 import { heartbeatMs, type HostState, identityOf, toSentError } from './shared-state.ts';
 
 /** How long a connection may wait for the member to serve. Our client gives up after the same time, and connects again. */
@@ -50,6 +51,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
   /** Closed in reverse order. */
   readonly #parts = new CleanupStack();
   #heartbeat: NodeJS.Timeout | undefined;
+  #handoverServer: Server | null = null;
   #accept: ((socket: Socket) => void) | null = null;
   #running: RunningMember | null = null;
   #isReady = false;
@@ -81,6 +83,11 @@ export class SharedHost implements DirectoryHost, GuestObserver {
       const message = `cannot make the sockets for shared: true in ${dataDir} (${messageOf(error)}): the directory must be on a local disk that has room and allows sockets`;
       throw new ServerError('listen-failed', message, error);
     }
+    // The host that has handed over to this one needs its socket until this member is open.
+    parts.defer(async () => {
+      if (host.#running !== null && host.#guests.chosen === null)
+        await rm(handoverSocketOf(dataDir), { force: true });
+    });
     host.#heartbeat = setInterval(() => host.#publish(), heartbeatMs);
     const started = host.#start();
     parts.defer(async () => started.then(async () => host.#running?.member.close()));
@@ -110,7 +117,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
   }
 
   askedForHandover(guest: Guest): void {
-    if (this.#closing.signal.aborted) return;
+    if (this.#closing.signal.aborted || this.#guests.chosen !== null) return;
     this.#asker = guest;
     this.#wake({ finding: 'handover-asked' });
   }
@@ -138,15 +145,21 @@ export class SharedHost implements DirectoryHost, GuestObserver {
 
   /**
    * Like `close`, but only the process that has asked learns that the lock is free. The others stay connected until
-   * `dismissGuests`, so that none of them gets the lock first.
+   * `dismissGuests`, and processes that arrive meanwhile connect too, so that none of them gets the lock first.
    */
   async handOver(): Promise<void> {
     this.#guests.chosen = this.#asker;
-    await this.#release().finally(() => this.#guests.chosen?.socket.destroy());
+    const path = handoverSocketOf(this.#process.configuration.dataDir);
+    try {
+      this.#handoverServer = await openServer(path, (socket) => this.#guests.accept(socket));
+    } finally {
+      await this.#release().finally(() => this.#guests.chosen?.socket.destroy());
+    }
   }
 
   dismissGuests(): void {
     clearInterval(this.#heartbeat);
+    this.#handoverServer?.close();
     this.#guests.disconnect();
   }
 
@@ -198,12 +211,13 @@ export class SharedHost implements DirectoryHost, GuestObserver {
 
   #publish(): void {
     const state = this.#state();
-    this.#guests.publish(state, this.#running !== null);
     if (this.#hasLock) this.#process.receiveOwn(state);
+    const { handoverPauseSeconds } = this.#process;
+    this.#guests.publish({ ...state, handoverPauseSeconds }, this.#running !== null);
   }
 
   #state(): HostState {
-    const { configuration, capabilities, identity, handoverPauseSeconds } = this.#process;
+    const { configuration, capabilities, identity } = this.#process;
     const running = this.#closing.signal.aborted ? null : this.#running;
     return {
       ...identityOf(configuration),
@@ -216,7 +230,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
       failure: this.#announced && toSentError(this.#announced),
       capabilities,
       directory: identity?.file,
-      handoverPauseSeconds,
+      isHandingOver: this.#guests.chosen !== null,
     };
   }
 }

@@ -325,3 +325,23 @@ test('a host makes deleted sockets again, each time', async (context) => {
     assert.equal(await (await open()).client.increment('n', 1, patient), at + 1);
   }
 });
+
+test('processes that arrive during a fruitless handover become clients too', async (context) => {
+  const { open, directory, dataDir } = await setUp(context);
+  await using occupant = createServer().listen(0, '127.0.0.1');
+  await once(occupant, 'listening');
+  recordWarnings(context);
+  const listenClientUrls = [`http://127.0.0.1:${occupant.address().port}`];
+  const options = { settings: { 'backup-dir': join(directory, 'backup') }, listenClientUrls };
+  const host = await open();
+  await host.ready;
+  const arrivals = Array.from({ length: 12 }, async (_, at) =>
+    sleep(at * 15).then(async () => open(options)),
+  );
+  const members = await Promise.all(arrivals);
+  for (const [at, { client }] of members.entries())
+    assert.equal(await client.increment('n', 1, patient), at + 1);
+  await Promise.all(members.map(async (member) => member.close()));
+  await host.close();
+  assert.equal(existsSync(join(dataDir, 'sockets')), false);
+});

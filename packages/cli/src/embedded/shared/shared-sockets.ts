@@ -60,6 +60,16 @@ export async function keepListening(
 }
 
 async function listenAt(path: string, accept: (socket: Socket) => void): Promise<AsyncDisposable> {
+  const server = await openServer(path, accept);
+  const id = await identifyFile(path).catch((error: unknown) => {
+    server.close();
+    throw error;
+  });
+  return { [Symbol.asyncDispose]: async () => stopListening(server, path, id) };
+}
+
+/** Listens at `path`. Call it only with the directory's lock. Closing the server leaves the file. Rejects with the error of the system. */
+export async function openServer(path: string, accept: (socket: Socket) => void): Promise<Server> {
   const directory = dirname(path);
   const owner = StoreOwner.of(dirname(directory));
   // Like the files of the data, the sockets are for the owner alone, whatever the umask and the mode of the data directory are.
@@ -73,8 +83,7 @@ async function listenAt(path: string, accept: (socket: Socket) => void): Promise
   server.maxConnections = connectionsMax;
   try {
     await (process.platform === 'win32' ? listenAtPipe(server, path) : listenAtFile(server, path, owner));
-    const id = await identifyFile(path);
-    return { [Symbol.asyncDispose]: async () => stopListening(server, path, id) };
+    return server;
   } catch (error) {
     server.close();
     throw error;

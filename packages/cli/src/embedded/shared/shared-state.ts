@@ -31,6 +31,7 @@ export type HostState = SharedIdentity & {
   readonly directory?: string | undefined;
   /** How long no handover may happen, because the last one has brought no backup yet. */
   readonly handoverPauseSeconds?: number;
+  readonly isHandingOver?: boolean;
   /** How many processes come before the receiver as the next host. A host whose member has never opened ranks nobody. */
   readonly rank?: number;
   /** Set if the host closes the member so that the receiver can start it. */
@@ -44,14 +45,18 @@ export type Introduction = {
   /** When the process called `openMember`, by the machine's monotonic clock. */
   readonly openedMs: number;
   readonly asksForHandover: boolean;
+  /** Whether its start has failed at the last handover to it. */
+  readonly hasFailedStart: boolean;
 };
 
 /** Null if the line is not an introduction. */
 export function parseIntroduction(line: string): Introduction | null {
   try {
-    const { mayHost, capabilities, openedMs, asksForHandover } = Object(JSON.parse(line)) as Introduction;
+    const { mayHost, capabilities, openedMs, asksForHandover, hasFailedStart } = Object(
+      JSON.parse(line),
+    ) as Introduction;
     if (!Array.isArray(capabilities) || typeof openedMs !== 'number') return null;
-    return { mayHost, capabilities, openedMs, asksForHandover };
+    return { mayHost, capabilities, openedMs, asksForHandover, hasFailedStart };
   } catch (error) {
     if (error instanceof SyntaxError) return null;
     throw error;

@@ -24,14 +24,26 @@ test('a rank outlasts a host that never opened, but not one of release 0.7.0 or 
   assert.equal(after(second, { isOpen: false, rank: 1, isChosen: true }).isTurn(0), true);
 });
 
-test('after a handover the next one waits a minute, also under later hosts, unless a backup runs', () => {
+test('after a handover the next one waits a minute, also under later hosts', () => {
   const [host, heir] = [new Succession(), new Succession()];
   host.beginsHandover(0);
   heir.follows({ isOpen: true, handoverPauseSeconds: host.handoverPauseSeconds(20_000) }, 0);
   heir.follows({ isOpen: true, handoverPauseSeconds: 0 }, 1_000);
   assert.deepEqual([heir.handoverPauseSeconds(39_999), heir.handoverPauseSeconds(40_000)], [1, 0]);
-  host.sawBackup();
-  assert.equal(host.handoverPauseSeconds(1), 0);
+});
+
+test('the pause ends when the backup has run for five seconds or closes in order, but not when it crashes', () => {
+  const running = { isOpen: true, isReady: true, failure: null, capabilities: ['backup'] };
+  const pauseAfter = (state, nowMs) => {
+    const [host, guest] = [0, 1].map(() => after({ isOpen: false, handoverPauseSeconds: 60 }));
+    host.hosts(running, 0);
+    host.hosts(state, nowMs);
+    guest.follows({ ...state, handoverPauseSeconds: host.handoverPauseSeconds(nowMs) }, nowMs);
+    return guest.handoverPauseSeconds(nowMs);
+  };
+  assert.deepEqual([pauseAfter(running, 4_000), pauseAfter(running, 5_000)], [56, 0]);
+  assert.equal(pauseAfter({ ...running, isOpen: false }, 1_000), 0);
+  assert.equal(pauseAfter({ ...running, isOpen: false, failure: { message: 'disk' } }, 1_000), 59);
 });
 
 test('a chosen process whose start fails leaves the lock to the previous host', () => {

@@ -9,6 +9,8 @@ const handoverMaxMs = 1_000;
 const retryDelayMs = 1_000;
 /** After a failed start at a handover. The previous host needs far less to take the member back, unless it has ended. */
 const yieldMs = 10_000;
+/** A handover was fruitful once the backup has run this long. A program that crashes sooner may not have uploaded anything. */
+const fruitfulMs = 5_000;
 
 /** When one process may try the lock, and whether a handover may happen. Times are from a monotonic clock. */
 export class Succession {
@@ -17,6 +19,7 @@ export class Succession {
   #rank = 0;
   #turnMs = -Infinity;
   #handoverMs = -Infinity;
+  #backupSinceMs: number | null = null;
 
   isTurn(nowMs: number): boolean {
     return nowMs >= this.#turnMs;
@@ -30,20 +33,23 @@ export class Succession {
   follows(state: HostState, nowMs: number): void {
     this.isChosen = state.isChosen === true;
     if (state.isOpen || state.rank !== undefined) this.#rank = state.rank ?? 0;
-    this.#handoverMs = Math.max(this.#handoverMs, nowMs + (state.handoverPauseSeconds ?? 0) * 1000);
+    const untilMs = nowMs + (state.handoverPauseSeconds ?? 0) * 1000;
+    this.#handoverMs = runsBackup(state) ? untilMs : Math.max(this.#handoverMs, untilMs);
   }
 
-  /** A member with a backup is ready, in any process. So the last handover was not in vain. */
-  sawBackup(): void {
-    this.#handoverMs = -Infinity;
+  /** Takes a state of this process's own host. Only the host with the backup ends the pause early: after a while, or if it closes in order. */
+  hosts(state: HostState, nowMs: number): void {
+    this.#backupSinceMs = runsBackup(state) ? (this.#backupSinceMs ?? nowMs) : null;
+    if (this.#backupSinceMs === null) return;
     this.isChosen = false;
+    if (!state.isOpen || nowMs - this.#backupSinceMs >= fruitfulMs) this.#handoverMs = -Infinity;
   }
 
   hostEnded(nowMs: number): void {
     this.#turnMs = nowMs + (this.isChosen ? 0 : Math.min(this.#rank, 2) * rankDelayMs);
   }
 
-  /** The handover counts as fruitless until `sawBackup`. */
+  /** The handover counts as fruitless until the next host says otherwise. */
   beginsHandover(nowMs: number): void {
     this.#handoverMs = nowMs + handoverPauseMs;
   }
@@ -58,4 +64,8 @@ export class Succession {
     this.#rank = 2;
     this.isChosen = false;
   }
+}
+
+export function runsBackup({ isReady, failure, capabilities }: HostState): boolean {
+  return isReady && failure === null && capabilities?.includes('backup') === true;
 }
