@@ -149,6 +149,8 @@ export class SharedHost implements DirectoryHost, GuestObserver {
    */
   async handOver(): Promise<void> {
     this.#guests.chosen = this.#asker;
+    // From now on the state must not say that the member is open, or the pause would look like a handover that has failed.
+    this.#closing.abort();
     const path = handoverSocketOf(this.#process.configuration.dataDir);
     try {
       this.#handoverServer = await openServer(path, (socket) => this.#guests.accept(socket));
