@@ -4,12 +4,17 @@ import { pathToFileURL } from 'node:url';
 
 const command = process.env['QUORATE_TEST_COMMAND'];
 
+/** An earlier release must keep its own client. */
+const isOfRelease = (url = ''): boolean => url.includes('/.cache/releases/');
+
 if (command !== undefined) {
   const { href: url } = new URL('../dist/index.js', pathToFileURL(command));
   // The build exports the client, too. A second copy would have other classes of errors.
   const names = ['quorate', '@quorate/client'];
   registerHooks({
     resolve: (name, context, next) =>
-      names.includes(name) ? { url, shortCircuit: true } : next(name, context),
+      names.includes(name) && !isOfRelease(context.parentURL)
+        ? { url, shortCircuit: true }
+        : next(name, context),
   });
 }
