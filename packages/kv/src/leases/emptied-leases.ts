@@ -62,8 +62,9 @@ export class EmptiedLeases implements Slots {
 
   /** Restores the blocks among these metadata entries. Throws an EngineError `damaged`. */
   restore(facts: readonly Fact[]): void {
-    for (const { name, content } of facts) {
-      if (!name.startsWith(entryPrefix)) continue;
+    const entries = facts.filter(({ name }) => name.startsWith(entryPrefix));
+    this.#index.reserve(entries.length * blockLeases);
+    for (const { name, content } of entries) {
       const digits = name.slice(entryPrefix.length);
       const added = (content.length - headerBytes) / leaseBytes;
       const isValid = Number.isInteger(added) && added > 0 && added <= blockLeases;

@@ -45,17 +45,29 @@ export class SlotIndex {
     insert(hasRoom ? shard : this.#rebuild(shardOf(hash)), slot, hash);
   }
 
+  /** Makes room for so many ids in an empty index, so that adding them rebuilds hardly any shard. */
+  reserve(count: number): void {
+    if (count === 0) return;
+    for (let number = 0; number < shardCount; number++) {
+      if (!this.#shards.has(number)) this.#shards.set(number, newShard(count / shardCount));
+    }
+  }
+
   #rebuild(number: number): Shard {
     const kept: (readonly [slot: number, hash: number])[] = [];
     for (const slot of this.#shards.get(number)?.cells ?? []) {
       const hash = slot === 0 ? null : this.#slots.hashAt(slot);
       if (hash !== null && shardOf(hash) === number) kept.push([slot, hash]);
     }
-    const shard = { cells: new Uint32Array(cellsMin + Math.ceil(2.5 * kept.length)), used: 0 };
+    const shard = newShard(kept.length);
     for (const [slot, hash] of kept) insert(shard, slot, hash);
     this.#shards.set(number, shard);
     return shard;
   }
+}
+
+function newShard(ids: number): Shard {
+  return { cells: new Uint32Array(cellsMin + Math.ceil(2.5 * ids)), used: 0 };
 }
 
 function shardOf(hash: number): number {
