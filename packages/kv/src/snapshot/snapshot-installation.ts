@@ -34,11 +34,15 @@ export type EngineContent = {
   readonly checkpoint: IndexCheckpoint | null;
 };
 
-/** Removes all content of an engine if the installation of a snapshot was interrupted. */
+/** Removes all content of an engine in which the installation of a snapshot was interrupted. */
 export function discardPartlyInstalled(engine: Engine): void {
-  if (!metadataNames(engine).includes(markerName)) return;
   for (const _ of emptyEngine(engine));
   engine.commit({ records: [], removedPositions: [], facts: [], removedFacts: [markerName] });
+}
+
+/** Whether an engine with these metadata entries has only a part of a snapshot. */
+export function isPartlyInstalled(facts: readonly Fact[]): boolean {
+  return facts.some(({ name }) => name === markerName);
 }
 
 /** Removes everything except the marker, with one commit in each step of the iteration. */
