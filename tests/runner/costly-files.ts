@@ -46,6 +46,7 @@ export const costlyFiles: readonly string[] = [
   'packages/kv/src/checksums/record-digest.test.ts',
   'packages/kv/src/engine/segments/segment-engine.test.ts',
   'packages/kv/src/engine/sqlite-engine.test.ts',
+  'packages/kv/src/index-checkpoint/checkpoint-part.property.test.ts',
   'packages/kv/src/index/key-index.test.ts',
   'packages/kv/src/index/sort-rows.test.ts',
   'packages/kv/src/leases/sharded-map.test.ts',

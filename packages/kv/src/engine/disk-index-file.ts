@@ -55,15 +55,22 @@ export class DiskIndexFile implements IndexFile {
   }
 
   *parts(): Iterable<Uint8Array> {
+    for (const part of this.transientParts()) yield part.slice();
+  }
+
+  /** @internal */
+  *transientParts(): Iterable<Uint8Array> {
     const descriptor = openIfPossible(this.#file);
     if (descriptor === null) return;
     try {
-      for (;;) {
-        const length = readFully(descriptor, lengthBytes);
-        if (length === null) return;
-        const partBytes = new DataView(length.buffer).getUint32(0, true);
-        const part = partBytes > partMaxBytes ? null : readFully(descriptor, partBytes);
-        if (part === null) return;
+      const length = Buffer.alloc(lengthBytes);
+      let buffer = new Uint8Array(0);
+      while (readFully(descriptor, length)) {
+        const partBytes = length.readUInt32LE();
+        if (partBytes > partMaxBytes) return;
+        if (partBytes > buffer.length) buffer = new Uint8Array(2 * partBytes);
+        const part = buffer.subarray(0, partBytes);
+        if (!readFully(descriptor, part)) return;
         yield part;
       }
     } finally {
@@ -131,17 +138,16 @@ function openIfPossible(file: string): number | null {
   }
 }
 
-/** Reads so many bytes, or null if the file ends before or cannot be read. */
-function readFully(descriptor: number, length: number): Uint8Array | null {
-  const bytes = new Uint8Array(length);
+/** Fills `bytes`. Returns false if the file ends before or cannot be read. */
+function readFully(descriptor: number, bytes: Uint8Array): boolean {
   try {
-    for (let found = 0; found < length; ) {
-      const more = readSync(descriptor, bytes, found, length - found, null);
-      if (more === 0) return null;
+    for (let found = 0; found < bytes.length; ) {
+      const more = readSync(descriptor, bytes, found, bytes.length - found, null);
+      if (more === 0) return false;
       found += more;
     }
-    return bytes;
+    return true;
   } catch {
-    return null;
+    return false;
   }
 }

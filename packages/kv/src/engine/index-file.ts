@@ -10,6 +10,8 @@ export interface IndexFile {
   finish(): void;
   /** The parts of the finished content. It ends early where the file does, or where it cannot be read. */
   parts(): Iterable<Uint8Array>;
+  /** @internal Like `parts`, and quicker, because each part may be overwritten by the next one. */
+  transientParts?(): Iterable<Uint8Array>;
   /** Forgets a content that was not finished. */
   close(): void;
 }

@@ -1,6 +1,8 @@
 import { crc32 } from 'node:zlib';
+import type { IndexLoader } from '../index/index-loader.ts';
 import { type KeyHistory, versionBytes } from '../index/key-history.ts';
 import { type Key, toKey } from '../key-range.ts';
+import type { LeaseTable } from '../leases/lease-table.ts';
 
 const crcBytes = 4;
 /** The length of the key, the number of versions, and the lease. */
@@ -78,29 +80,21 @@ export function checkPart(part: Uint8Array, previousCrc: number): number | null 
   return new DataView(part.buffer, part.byteOffset).getUint32(0, true) === crc ? crc : null;
 }
 
-/** Takes the content of parts: the keys in their order, and the versions of each, oldest first. */
-export interface VersionReceiver {
-  /** `versions` begins with the fields of `count` versions, and is valid during the call. */
-  add(key: Key, lease: bigint, versions: Float64Array, count: number): void;
-}
-
-/** Decodes a part that `checkPart` has accepted. */
-export function decodePart(part: Uint8Array, receiver: VersionReceiver): void {
+/** Gives the entries of a part that `checkPart` has accepted to `loader`, and attaches the keys to their leases. */
+export function decodePart(part: Uint8Array, loader: IndexLoader, leases: LeaseTable): void {
   const view = new DataView(part.buffer, part.byteOffset, part.length);
   const bytes = Buffer.from(part.buffer, part.byteOffset, part.length);
-  let versions = new Float64Array(0);
+  loader.reserve(part.length);
   for (let start = crcBytes; start < part.length; ) {
-    const count = view.getUint32(start + 4, true);
-    const keyAt = start + entryBytes + count * versionBytes;
+    const keyAt = start + entryBytes + view.getUint32(start + 4, true) * versionBytes;
     const end = keyAt + view.getUint32(start, true);
-    const key = toKey(bytes, keyAt, end);
-    const lease = view.getBigInt64(start + 8, true);
-    const fields = (count * versionBytes) / 8;
-    if (versions.length < fields) versions = new Float64Array(fields);
-    for (let field = 0; field < fields; field++) {
-      versions[field] = view.getFloat64(start + entryBytes + field * 8, true);
-    }
-    receiver.add(key, lease, versions, count);
+    // Only the first entry of a part can continue the history of a key.
+    if (start === crcBytes && loader.isLastKey(bytes.subarray(keyAt, end))) loader.continueKey();
+    else loader.addKey(view, keyAt, end);
+    loader.addVersions(view, start + entryBytes, keyAt);
+    // Most keys have no lease, and need neither a string nor a bigint.
+    const hasLease = (view.getInt32(start + 8) | view.getInt32(start + 12)) !== 0;
+    if (hasLease) leases.attach(toKey(bytes, keyAt, end), view.getBigInt64(start + 8, true));
     start = end;
   }
 }

@@ -1,4 +1,4 @@
-import { PackedLists, partRows } from './packed-lists.ts';
+import { type AdjacentLists, PackedLists, partRows } from './packed-lists.ts';
 
 /** The number of elements for one version in a list: the fields of KeyVersion, in their order. */
 export const width = 4;
@@ -8,7 +8,7 @@ export const waitingMax = 2048;
 
 /** Older versions have numbers of 32 bits, which take half the memory, until one in their part needs more. */
 export type VersionNumbers = Uint32Array | Float64Array;
-const narrowMax = 2 ** 32 - 1;
+export const narrowMax = 2 ** 32 - 1;
 
 function allocateNarrow(length: number): VersionNumbers {
   return new Uint32Array(length);
@@ -68,16 +68,14 @@ export class HistoryPart {
     copyVersion(versions, start, this.#older.itemsOf(row), at);
   }
 
-  /** Appends the first `count` of some versions to the older ones of a row, and makes the next one its newest. */
-  load(row: number, versions: Float64Array, count: number): void {
-    const length = count * width;
-    copyVersion(versions, length, this.newest, row * width);
-    if (count === 0) return;
-    this.#prepareOlder(needsWide(versions, 0, length));
-    const at = this.older.extend(row, length);
-    const items = this.#older.itemsOf(row);
-    for (let index = 0; index < length; index++) items[at + index] = versions[index] as number;
-    this.#replaced.total += count;
+  /** Copies the versions of all rows into an unused part. */
+  load(newest: Float64Array, older: AdjacentLists<VersionNumbers>): void {
+    this.newest.set(newest);
+    const { items } = older;
+    if (items.length === 0) return;
+    this.#prepareOlder(items.BYTES_PER_ELEMENT === Float64Array.BYTES_PER_ELEMENT);
+    this.#older.load(older);
+    this.#replaced.total += items.length / width;
   }
 
   #prepareOlder(isWide: boolean): void {

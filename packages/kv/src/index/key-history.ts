@@ -1,5 +1,5 @@
 import { HistoryPart, ReplacedVersions, type VersionNumbers, width } from './history-part.ts';
-import { partBits, partRows, trimParts } from './packed-lists.ts';
+import { type AdjacentLists, partBits, partRows, trimParts } from './packed-lists.ts';
 
 /** The index's data of one version of a key. `version` 0 marks a deletion, and `createRevision` is 0 then. */
 export type KeyVersion = {
@@ -47,6 +47,13 @@ export class HistoryTable {
     return newest[(row & (partRows - 1)) * width + 2] === 0;
   }
 
+  /** The revision that deleted the key of a row, or 0 if the key exists. */
+  deletionOf(row: number): number {
+    const { newest } = this.#parts[row >>> partBits] as HistoryPart;
+    const start = (row & (partRows - 1)) * width;
+    return newest[start + 2] === 0 ? (newest[start] as number) : 0;
+  }
+
   /** Begins a new history in a row. Rows are used in their order, and may be used again. */
   begin(row: number, first: KeyVersion): KeyHistory {
     if (row >>> partBits === this.#parts.length) this.#parts.push(new HistoryPart(this.#replaced));
@@ -55,12 +62,11 @@ export class HistoryTable {
     return history;
   }
 
-  /** Adds `count` versions to a row, which is the next unused one if `isNew`. Their fields are in the order of KeyVersion. */
-  load(row: number, isNew: boolean, versions: Float64Array, count: number): void {
-    const part = (this.#parts[row >>> partBits] ??= new HistoryPart(this.#replaced));
-    const slot = row & (partRows - 1);
-    if (!isNew) part.keepNewest(slot);
-    part.load(slot, versions, count - 1);
+  /** Adds a part with these versions, whose fields are in the order of KeyVersion. All parts before it must be full. */
+  loadPart(newest: Float64Array, older: AdjacentLists<VersionNumbers>): void {
+    const part = new HistoryPart(this.#replaced);
+    part.load(newest, older);
+    this.#parts.push(part);
   }
 
   /** Removes the history of a row, and moves that of the last row there. */

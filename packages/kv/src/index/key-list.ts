@@ -1,5 +1,5 @@
 import { type Key, toKey } from '../key-range.ts';
-import { PackedLists, partBits, partRows, trimParts } from './packed-lists.ts';
+import { type AdjacentLists, PackedLists, partBits, partRows, trimParts } from './packed-lists.ts';
 
 const slotMask = partRows - 1;
 
@@ -74,6 +74,13 @@ export class KeyList {
     const slot = row & slotMask;
     const start = part.extend(slot, key.length);
     part.itemsOf(slot).write(key, start, 'latin1');
+  }
+
+  /** Adds a part with these keys. All parts before it must be full. */
+  loadPart(keys: AdjacentLists<Uint8Array>): void {
+    const part = new PackedLists(allocate);
+    part.load(keys);
+    this.#parts.push(part);
   }
 
   /** Removes the key of a row, and moves that of the last row there. */

@@ -7,6 +7,8 @@ import { RowBlock } from './row-block.ts';
 const blockMaxRows = 256;
 /** A read skips so many blocks in one step if all their keys are deleted. */
 const groupBlocks = 64;
+/** A copy of this array has no spare room, unlike one that has grown. */
+const firstRows = Array.from({ length: blockMaxRows }, (_, row) => row);
 
 /** The rows of a KeyTable in the order of their keys. They are in blocks, none of which is empty. */
 export class KeyOrder {
@@ -26,6 +28,16 @@ export class KeyOrder {
   append(rows: readonly number[]): void {
     for (let at = 0; at < rows.length; at += blockMaxRows) {
       this.#replaceBlocks(this.#blocks.length, 0, rows.slice(at, at + blockMaxRows));
+    }
+  }
+
+  /** Adds all rows of the table to an empty order. Their keys must be sorted, and their histories complete. */
+  appendAll(): void {
+    const { size } = this.#keys;
+    for (let first = 0; first < size; first += blockMaxRows) {
+      const rows = firstRows.slice(0, size - first);
+      for (let at = 0; at < rows.length; at++) rows[at] = first + at;
+      this.#blocks.push(new RowBlock(rows, this.#histories));
     }
   }
 

@@ -12,6 +12,7 @@ const free = 0;
 /** Among a million ordinary keys none is this far from its first slot. */
 const defaultReach = 256;
 const noSlot = -1;
+const fnvOffset = 0x811c9dc5 | 0;
 const fnvPrime = 0x01000193;
 
 /** What `KeyTable.find` returns for a key that is not in the table. */
@@ -30,12 +31,23 @@ export const noRow = -1;
 export class KeyTable {
   #shards: readonly Shard[];
   readonly #reach: number;
-  readonly #keys = new KeyList();
+  readonly #keys: KeyList;
   #size = 0;
 
+  /** A table of the keys in a list. `hashes` has their hashes in the order of the rows, in pieces of any length. */
+  static of(keys: KeyList, hashes: readonly Int32Array[], reach?: number): KeyTable {
+    const table = new KeyTable(reach, keys);
+    table.#size = hashes.reduce((sum, { length }) => sum + length, 0);
+    // Filled one after another, each shard stays in the processor's cache, and never has to grow.
+    const groups = groupByShard(hashes, table.#size > singleShardMaxKeys ? shardCount : 1);
+    table.#shards = groups.map((entries) => new Shard(keys, table.#reach, entries));
+    return table;
+  }
+
   /** `reach` is the number of slots, from its first one on, in which an entry may be. */
-  constructor(reach = defaultReach) {
+  constructor(reach = defaultReach, keys = new KeyList()) {
     this.#reach = reach;
+    this.#keys = keys;
     this.#shards = [new Shard(this.#keys, reach)];
   }
 
@@ -126,10 +138,15 @@ class Shard {
   #count = 0;
   #overflow: Map<Key, number> | null = null;
 
-  /** `keys` has the key of each row. */
-  constructor(keys: KeyList, reach: number) {
+  /** `keys` has the key of each row. `entries` has a hash and a row for each key with which the shard begins. */
+  constructor(keys: KeyList, reach: number, entries?: Int32Array) {
     this.#keys = keys;
     this.#reach = reach;
+    if (entries === undefined) return;
+    this.#count = entries.length / 2;
+    let slots = slotsMin;
+    while (this.#count * 4 > slots * 3) slots *= 2;
+    this.#rebuild(entries, slots);
   }
 
   find(key: Key | Uint8Array, hash: number): number {
@@ -235,9 +252,13 @@ class Shard {
   }
 
   #resize(factor: number): void {
-    const old = this.#slots;
-    this.#slots = new Int32Array(old.length * factor);
-    this.#mask = this.#slots.length / 2 - 1;
+    this.#rebuild(this.#slots, (this.#mask + 1) * factor);
+  }
+
+  /** Replaces the slots by so many new ones, with the entries of `old`. */
+  #rebuild(old: Int32Array, slots: number): void {
+    this.#slots = new Int32Array(2 * slots);
+    this.#mask = slots - 1;
     for (let from = 0; from < old.length; from += 2) {
       const hash = old[from] as number;
       if (hash === free) continue;
@@ -253,15 +274,83 @@ class Shard {
   }
 }
 
+/** For each of `count` shards, the hash and the row of each of its keys. This is a counting sort. */
+function groupByShard(hashes: readonly Int32Array[], count: number): Int32Array[] {
+  const next = new Int32Array(count);
+  for (const piece of hashes) countEntries(piece, next);
+  let length = 0;
+  for (const [shard, numbers] of next.entries()) {
+    next[shard] = length;
+    length += numbers;
+  }
+  const entries = new Int32Array(length);
+  let row = 0;
+  for (const piece of hashes) {
+    placeEntries(piece, row, next, entries);
+    row += piece.length;
+  }
+  return Array.from(next, (end, shard) => entries.subarray(next[shard - 1] ?? 0, end));
+}
+
+function countEntries(hashes: Int32Array, numbers: Int32Array): void {
+  for (let at = 0; at < hashes.length; at++) {
+    const shard = (hashes[at] as number) & (numbers.length - 1);
+    numbers[shard] = (numbers[shard] as number) + 2;
+  }
+}
+
+/** `next` has the index in `entries` at which each shard continues. */
+function placeEntries(hashes: Int32Array, firstRow: number, next: Int32Array, entries: Int32Array): void {
+  for (let at = 0; at < hashes.length; at++) {
+    const hash = hashes[at] as number;
+    const shard = hash & (next.length - 1);
+    const to = next[shard] as number;
+    entries[to] = hash;
+    entries[to + 1] = firstRow + at;
+    next[shard] = to + 2;
+  }
+}
+
 /** The hash of a key in 32 bits: FNV-1a, mixed as in MurmurHash3. */
 export function hashOf(key: Key | Uint8Array): number {
-  let hash = 0x811c9dc5 | 0;
+  let hash = fnvOffset;
   if (typeof key === 'string') {
     for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), fnvPrime);
   } else {
     for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ (key[at] as number), fnvPrime);
   }
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  return mix(hash);
+}
+
+/** Copies a key, and returns its `hashOf`. One loop for both is quicker than two, and so are four bytes at a time. */
+export function copyAndHash(
+  source: DataView,
+  start: number,
+  end: number,
+  target: DataView,
+  at: number,
+): number {
+  let hash = fnvOffset;
+  let from = start;
+  let to = at;
+  for (; from + 4 <= end; from += 4, to += 4) {
+    const word = source.getInt32(from, true);
+    target.setInt32(to, word, true);
+    hash = Math.imul(hash ^ (word & 0xff), fnvPrime);
+    hash = Math.imul(hash ^ ((word >>> 8) & 0xff), fnvPrime);
+    hash = Math.imul(hash ^ ((word >>> 16) & 0xff), fnvPrime);
+    hash = Math.imul(hash ^ (word >>> 24), fnvPrime);
+  }
+  for (; from < end; from++, to++) {
+    const byte = source.getUint8(from);
+    target.setUint8(to, byte);
+    hash = Math.imul(hash ^ byte, fnvPrime);
+  }
+  return mix(hash);
+}
+
+function mix(fnv: number): number {
+  let hash = Math.imul(fnv ^ (fnv >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   hash ^= hash >>> 16;
   return hash === free ? 1 : hash;

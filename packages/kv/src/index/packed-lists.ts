@@ -13,6 +13,9 @@ const sharingMaxBytes = 1024;
 /** The numbers for each row: where its list starts, where it ends, and where its room ends. */
 const boundsWidth = 3;
 
+/** The lists of the first rows of a part, one after another in `items`. `ends` has the index after each list. */
+export type AdjacentLists<Items> = { readonly items: Items; readonly ends: Int32Array };
+
 /**
  * A list of numbers for each row of a part. Short lists share one typed array, so the garbage collector sees a few objects
  * instead of thousands. A list grows at its end and shrinks at its start.
@@ -32,6 +35,36 @@ export class PackedLists<Items extends Uint8Array | Uint32Array | Float64Array> 
   constructor(allocate: (length: number) => Items) {
     this.#allocate = allocate;
     this.#shared = allocate(0);
+  }
+
+  /** Copies many lists at once. All lists of this object must be empty. */
+  load({ items, ends }: AdjacentLists<Uint8Array | Uint32Array | Float64Array>): void {
+    const shortMax = sharingMaxBytes / this.#shared.BYTES_PER_ELEMENT;
+    let used = 0;
+    for (let row = 0, start = 0; row < ends.length; start = ends[row++] as number) {
+      const length = (ends[row] as number) - start;
+      if (length > shortMax) {
+        this.#setOwn(row, this.#allocate(length));
+        this.#setBounds(row, 0, length, length);
+        this.itemsOf(row).set(items.subarray(start, start + length));
+      } else if (length > 0) {
+        this.#setBounds(row, used, length, length);
+        used += length;
+      }
+    }
+    // Without spare room, the first writes after a start would repack all parts at once.
+    this.#shared = this.#allocate(used + (used >>> 3));
+    this.#used = this.#live = used;
+    // Copy each run of short lists in one piece.
+    let [from, to] = [0, 0];
+    for (let row = 0; this.#own !== null && row < ends.length; row++) {
+      if (this.#own[row] === null) continue;
+      const end = ends[row] as number;
+      const run = items.subarray(from, end - this.endOf(row));
+      this.#shared.set(run, to);
+      [from, to] = [end, to + run.length];
+    }
+    this.#shared.set(items.subarray(from, from + used - to), to);
   }
 
   /** The array that contains the list of a row, from `startOf` to before `endOf`. */

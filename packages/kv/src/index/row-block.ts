@@ -10,11 +10,15 @@ export class RowBlock {
 
   constructor(rows: number[], histories: HistoryTable) {
     this.rows = rows;
-    for (const row of rows) {
-      if (!histories.isDeleted(row)) continue;
-      this.#lastDeletion = Math.max(this.#lastDeletion, histories.at(row).modRevision);
+    let deleted = 0;
+    for (let at = 0; at < rows.length; at++) {
+      const deletion = histories.deletionOf(rows[at] as number);
+      if (deletion === 0) continue;
+      deleted += 1;
+      this.#lastDeletion = Math.max(this.#lastDeletion, deletion);
     }
-    this.#existing = this.#lastDeletion === 0 ? rows : rows.filter((row) => !histories.isDeleted(row));
+    if (deleted === 0) this.#existing = rows;
+    else this.#existing = deleted === rows.length ? [] : rows.filter((row) => !histories.isDeleted(row));
   }
 
   /** The rows whose keys exist, in order. */
