@@ -26,7 +26,11 @@ export async function bundlePackage(directory = dist): Promise<readonly string[]
   const inlined = new Set<string>();
   const { output } = await build({
     ...sourceOptions,
-    input: { main: 'packages/cli/src/main.ts', ...Object.fromEntries(library) },
+    input: {
+      main: 'packages/cli/src/main.ts',
+      'member-thread': 'packages/cli/src/embedded/shared/thread/member-thread.ts',
+      ...Object.fromEntries(library),
+    },
     // prom-client needs `@opentelemetry/api` too, and must work where that optional peer is not installed.
     external: (id, importer = '') => frameworks.includes(id) && !/node_modules.prom-client/.test(importer),
     plugins: [
@@ -45,7 +49,8 @@ export async function bundlePackage(directory = dist): Promise<readonly string[]
       sourcemap: 'hidden',
       sourcemapExcludeSources: true,
       comments: { jsdoc: false },
-      banner: ({ isEntry, name }) => (isEntry && name !== 'main' ? "import '../bin/check-node.js';" : ''),
+      banner: ({ isEntry, name }) =>
+        isEntry && !['main', 'member-thread'].includes(name) ? "import '../bin/check-node.js';" : '',
     },
   });
   return [...output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : [])), ...inlined];

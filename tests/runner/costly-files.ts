@@ -25,6 +25,7 @@ export const costlyFiles: readonly string[] = [
   'packages/cli/src/embedded/open-member.test.ts',
   'packages/cli/src/embedded/root-host.test.ts',
   'packages/cli/src/embedded/shared/shared-member.test.ts',
+  'packages/cli/src/embedded/shared/thread/threaded-directory.test.ts',
   'packages/cli/src/embedded/start-empty.test.ts',
   'packages/cli/src/test-cluster/error-subjects.test.ts',
   'packages/cli/src/test-cluster/held.test.ts',

@@ -212,6 +212,14 @@ openMember({ dataDir: 'shared', shared: true }).then(async ({ client }) => {
 });
 `;
 
+const threadedProgram = `import { openMember } from 'quorate';
+
+openMember({ dataDir: 'threaded', shared: true, thread: true }).then(async (member) => {
+  console.log(String(await member.client.increment('runs', 1, { timeoutMs: 120_000 })));
+  await member.close();
+}, ({ message }) => console.log(message));
+`;
+
 for (const format of ['esm', 'cjs']) {
   test(`a program that esbuild has bundled as ${format} runs without node_modules`, async () => {
     const { project } = await installInto(at(`esbuild-${format}`), [file, 'esbuild@0.28.2']);
@@ -242,5 +250,13 @@ for (const format of ['esm', 'cjs']) {
     );
     assert.equal(await run(project, 'lmdb'), '200\n');
     await checkTwoCounters(at(format), [process.execPath, await bundle('counter', bundledCounter)]);
+    const threaded = await bundle('threaded', threadedProgram);
+    const { stdout } = await succeed(process.execPath, [threaded], { directory: at(format) });
+    assert.match(stdout, /^thread: .* keep the package quorate external/);
+    await writeFile(join(project, 'preload.mjs'), "console.log('preloaded');");
+    const installed = await succeed(process.execPath, ['--import', './preload.mjs', 'program.mjs'], {
+      directory: project,
+    });
+    assert.equal(installed.stdout, 'preloaded\n1\n');
   });
 }

@@ -1,6 +1,6 @@
 /**
  * Kills and pauses the processes of shared directories at random, while `SharingLoad` checks every result in each of them.
- * The processes have different options, and hosts copy their directory. QUORATE_SHARED_SEED chooses other faults.
+ * The processes have different options, some have `thread`, and hosts copy their directory. QUORATE_SHARED_SEED chooses other faults.
  */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -120,7 +120,8 @@ class FaultRun {
 
   async #open(process: SharingProcess, member: MemberOptions, options: MemberOptions): Promise<Worker> {
     const name = String((this.#startCount += 1));
-    await process.call('open', { dataDir: this.#processes.dataDir, ...member, ...options });
+    const thread = this.#random.pick([true, false]);
+    await process.call('open', { dataDir: this.#processes.dataDir, ...member, ...options, thread });
     await process.call('ready');
     const worker = { name, member, process, leaseId: await process.call('startLoad', name) };
     this.#running.add(worker);

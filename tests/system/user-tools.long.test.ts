@@ -23,7 +23,7 @@ async function node(...args: string[]): Promise<string> {
   return (await succeed(process.execPath, args, { directory: directory.path, environment })).stdout;
 }
 
-/** Seven tests. `runner` is the object with the fake timers. */
+/** Eight tests. `runner` is the object with the fake timers. */
 const suite = `
 const { openMember, QuorateClient } = quorate;
 const vm = process.getBuiltinModule('node:vm');
@@ -40,6 +40,12 @@ test.each(['sqlite', 'lmdb'])('a member keeps bytes of any realm in %s', async (
   const second = await openMember(options);
   expect((await second.client.get(vm.runInNewContext('Uint8Array.of(97)'), slow)).text()).toBe('1');
   await second.close();
+});
+
+test('a member runs on its own thread', async () => {
+  const member = await openMember({ dataDir: newDirectory(), shared: true, thread: true });
+  expect(await member.client.increment('n', 1, slow)).toBe(1);
+  await member.close();
 });
 
 test('an error of Node.js is explained', async () => {
@@ -83,14 +89,14 @@ test('members and clients work in Jest, imported or required', async () => {
   await write('jest.test.js', `${requires}const runner = jest;${suite}`);
   const jest = ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js', 'jest.test'];
   const flags = ['--runInBand', '--no-watchman', '--cacheDirectory=cache', '--testTimeout=300000', '--json'];
-  assert.equal(JSON.parse(await node(...jest, ...flags)).numPassedTests, 14);
+  assert.equal(JSON.parse(await node(...jest, ...flags)).numPassedTests, 16);
 });
 
 test('members and clients work in Vitest', async () => {
   await write('vitest.test.mjs', `${imports}const runner = vi;${suite}`);
   const flags = ['--globals', '--testTimeout=300000', '--reporter=json'];
   const report = await node('node_modules/vitest/vitest.mjs', 'run', 'vitest.test', ...flags);
-  assert.equal(JSON.parse(report).numPassedTests, 7);
+  assert.equal(JSON.parse(report).numPassedTests, 8);
 });
 
 for (const module of ['commonjs', 'node16']) {

@@ -1,4 +1,5 @@
 /** What the other packages of Quorate need from the client. It can change in any release. */
+export { grpcStatus } from '@quorate/grpc/client';
 export { readFittingPage } from '@quorate/protocol/internal/pages';
 /** @internal The published types leave the symbol out, so they must leave out this export too. */
 export { ownershipCountsDowntime } from './client-options.ts';

@@ -25,6 +25,7 @@ import type { StorageErrorCode } from '@quorate/storage';
  * - `removed`: the member was removed from its cluster.
  * - `other-history`: the data directory and the running cluster have two different timelines. The data is unchanged.
  * - `no-host`: `openMember` has `mayHost: false`, and no process hosts the directory.
+ * - `thread-failed`: the thread of a member with `thread: true` has died, for example for lack of memory.
  * - `start-cancelled`: the start was cancelled.
  *
  * The other codes are those of `StorageError`, for the log or for the engine's files.
@@ -50,6 +51,7 @@ export type ServerErrorCode =
   | 'removed'
   | 'other-history'
   | 'no-host'
+  | 'thread-failed'
   | 'start-cancelled'
   | StorageErrorCode;
 

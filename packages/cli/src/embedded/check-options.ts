@@ -16,6 +16,7 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   dataDir: must('the path of a directory', isText),
   shared: must('true or false', (value) => typeof value === 'boolean'),
   mayHost: must('true or false', (value) => typeof value === 'boolean'),
+  thread: must('true or false', (value) => typeof value === 'boolean'),
   name: must('a string', isScalar),
   members: membersProblem,
   clusterSecret: must('the path or the content of a file', (value) => isText(value) || isBytes(value)),
@@ -65,7 +66,7 @@ const ownAddress =
 const names = new OptionNames<OpenMemberOptions>(
   Object.fromEntries(optionKeys.map((key) => [key, true])) as NameList<OpenMemberOptions>,
   {
-    added: ['shared', 'mayHost'],
+    added: ['shared', 'mayHost', 'thread'],
     spellings: {
       dataDir: ['dir', 'directory', 'dataDirectory', 'dataPath', 'path', 'location', 'storage', 'db'],
       name: ['id', 'nodeId', 'nodeName', 'memberId', 'memberName'],
@@ -141,6 +142,8 @@ export function checkOptions(
     const message = 'a process that may not host needs shared: true, to use the member of another process';
     problems.push({ source: 'mayHost', message });
   }
+  if (given['thread'] === true && given['shared'] !== true)
+    problems.push({ source: 'thread', message: 'a member on its own thread needs shared: true' });
   if (problems.length > 0) throw new ConfigurationError(problems);
   // Such a value usually comes from a variable that was not set.
   for (const flag of Object.keys(options.settings ?? {})) {

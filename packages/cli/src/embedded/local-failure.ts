@@ -26,9 +26,3 @@ export function notStarted(): TransportFailure {
 export function noAnswer(): TransportFailure {
   return failureOf(new ApiError('deadline-exceeded', 'the member gave no answer in time', 'unknown'));
 }
-
-export function givenUp(outcome: 'none' | 'unknown'): TransportFailure {
-  return failureOf(
-    new ApiError('cancelled', 'the candidacy was closed while the member had no majority', outcome),
-  );
-}

@@ -1,9 +1,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { clearInterval, setInterval } from 'node:timers';
-import { type LeaderFunction, QuorateError, type UnaryResult } from '@quorate/client';
+import { type LeaderFunction, QuorateError, type TransportFailure, type UnaryResult } from '@quorate/client';
+import { grpcStatus } from '@quorate/client/internal';
 import { messageOf } from '@quorate/protocol/internal/realms';
-import { statusNumbers } from '@quorate/server';
-import { givenUp } from './local-failure.ts';
 import type { Trouble } from './member-trouble.ts';
 
 const checkIntervalMs = 100;
@@ -64,8 +63,7 @@ export class MajorityCutoff {
     request.then(resolve, reject);
     try {
       const result = await promise;
-      if (result.ok || !this.#isCutOff || result.failure.grpcCode !== statusNumbers.unavailable)
-        return result;
+      if (result.ok || !this.#isCutOff || result.failure.grpcCode !== grpcStatus.unavailable) return result;
       return { ok: false, failure: givenUp(result.failure.statedOutcome ?? 'unknown') };
     } finally {
       this.#requests.delete(giveUp);
@@ -107,4 +105,9 @@ export class MajorityCutoff {
       .then(this.#onError)
       .catch((thrown: unknown) => process.emitWarning(`onError has thrown: ${messageOf(thrown)}`));
   }
+}
+
+function givenUp(statedOutcome: 'none' | 'unknown'): TransportFailure {
+  const details = 'the candidacy was closed while the member had no majority';
+  return { grpcCode: grpcStatus.cancelled, details, isStated: true, statedOutcome, neverSent: false };
 }

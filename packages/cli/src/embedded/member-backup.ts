@@ -1,18 +1,15 @@
 import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
 import { BackupError, BucketError } from '@quorate/backup/internal';
 import { fileWarnings, limitWarnings } from '@quorate/backup/internal/files';
 import type { ReplayObserver } from '@quorate/backup/internal/reader';
 import { openSource } from '@quorate/backup/internal/source';
-import type { QuorateClient } from '@quorate/client';
 import { describeArgument, OptionNames } from '@quorate/client/internal';
 import { EngineError, SnapshotError } from '@quorate/kv';
 import { advice, type Wording } from '@quorate/protocol/internal';
-import { saveBackup, ServerError } from '@quorate/server';
-import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
+import { ServerError } from '@quorate/server';
+import { ConfigurationError } from '@quorate/server/configuration';
 import { restore } from '@quorate/server/internal/restore';
 import { StorageError } from '@quorate/storage';
-import { StoreOwner } from '@quorate/storage/internal/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { checkOptions } from './check-options.ts';
 import { configure } from './member-configuration.ts';
@@ -23,30 +20,6 @@ const names = new OptionNames<RestoreOptions>(
   { file: true, bumpRevision: true },
   { spellings: { file: ['path', 'from', 'backup', 'snapshot'], bumpRevision: ['bump', 'revision'] } },
 );
-
-/** Does the work of `EmbeddedMember.saveBackup`. */
-export async function saveMemberBackup(
-  client: QuorateClient,
-  file: string,
-  { dataDir, backupDir }: ServerConfiguration,
-): Promise<void> {
-  if (typeof file !== 'string' || !existsSync(dirname(file))) {
-    const got = typeof file === 'string' ? file : describeArgument(file);
-    const message = `saveBackup needs the path of a file in a directory that exists, got ${got}`;
-    throw new ConfigurationError([{ source: null, message }]);
-  }
-  try {
-    const isInBackupDir = backupDir !== null && resolve(backupDir) === resolve(dirname(file));
-    const owner = isInBackupDir ? StoreOwner.of(dataDir) : StoreOwner.ofFile(dataDir, file);
-    await saveBackup(new NodeFileSystem(owner), file, snapshotOf(client));
-  } catch (error) {
-    throw toServerError(error);
-  }
-}
-
-async function* snapshotOf(client: QuorateClient): AsyncGenerator<Uint8Array, void, undefined> {
-  for await (const { bytes } of client.snapshot()) yield bytes;
-}
 
 /** Does the work of `restoreMember`. */
 export async function restoreDirectory(member: OpenMemberOptions, backup: RestoreOptions): Promise<void> {

@@ -1,11 +1,11 @@
 import type { Connection, Credentials } from '@quorate/client';
-import { ServerError } from '@quorate/server';
+import { ServerError } from '@quorate/server/internal';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { EmbeddedMember } from './embedded-member.ts';
-import { saveMemberBackup } from './member-backup.ts';
 import { MemberClient } from './member-client.ts';
 import type { OpenMemberOptions } from './member-options.ts';
 import type { Trouble } from './member-trouble.ts';
+import { saveMemberBackup } from './save-member-backup.ts';
 
 /** A member in this process, or the one of a shared directory. */
 export interface MemberSource {

@@ -8,8 +8,8 @@ import { warnOnce } from './member-configuration.ts';
 import type { OpenMemberOptions, TextLogger } from './member-options.ts';
 import type { OptionWords } from './option-words.ts';
 
-const levels = ['trace', 'debug', 'info', 'warn', 'error'] as const;
-type Level = (typeof levels)[number];
+export const levels = ['trace', 'debug', 'info', 'warn', 'error'] as const;
+export type Level = (typeof levels)[number];
 
 /** Makes the server's logger from the program's. Messages are in the words of `openMember`. */
 export function memberLogger(
@@ -46,7 +46,7 @@ function processWarnings(
 }
 
 /** `console` has no `child`. Winston has no `trace`, and takes the message first. */
-function takesFields(logger: Logger | TextLogger): logger is Logger {
+export function takesFields(logger: Logger | TextLogger): logger is Logger {
   return 'child' in logger && 'trace' in logger;
 }
 

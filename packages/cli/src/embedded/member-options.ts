@@ -27,6 +27,13 @@ export type OpenMemberOptions = {
    * with the code `no-host`. Default true.
    */
   readonly mayHost?: boolean;
+  /**
+   * With `shared`, runs the member on a worker thread whenever this process is the host. A busy or blocked event loop then
+   * delays neither the member nor other processes. The program still renews its own locks, and loses them if it blocks for
+   * their TTL. The thread costs memory in every process, and needs `quorate` as an installed package, not in a bundle.
+   * Default false.
+   */
+  readonly thread?: boolean;
   /** The member's name, which cannot change later. Default: the only name in `members`, else `default`. */
   readonly name?: string;
   /**

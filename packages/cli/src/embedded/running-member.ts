@@ -1,21 +1,29 @@
-import { type QuorateClient, QuorateError } from '@quorate/client';
-import { canonicalUrl } from '@quorate/protocol/internal';
-import { type RunningServer, ServerError } from '@quorate/server';
+import { importOnce } from '@quorate/protocol/internal';
+import { ServerError } from '@quorate/server';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
 import type { DirectoryHost } from '@quorate/server/internal/directory-host';
 import { readVersion } from '../version.ts';
 import type { EmbeddedMember } from './embedded-member.ts';
-import { LocalConnection } from './local-client.ts';
-import { type MemberSource, toHandle } from './member-handle.ts';
+import type { MemberSource } from './member-handle.ts';
 import { memberLogger } from './member-logger.ts';
 import type { OpenMemberOptions } from './member-options.ts';
-import { withClientTls } from './member-secret.ts';
 import { MemberStart } from './member-start.ts';
 import { findTrouble, stopped, type Trouble } from './member-trouble.ts';
 import { OptionWords } from './option-words.ts';
 
 /** A member that runs in this process. */
-export type RunningMember = { readonly member: EmbeddedMember; trouble(): Trouble | null };
+export type RunningMember = Omit<MemberSource, 'connect'> & {
+  /** Null for the host of a shared directory, unless `needsOwnClient`. */
+  readonly member: EmbeddedMember | null;
+};
+
+/** The client is a quarter of the code, which the thread of a member can mostly do without. */
+export const importLocalHandle = importOnce(async () => import('./local-handle.ts'));
+
+/** Whether the host of a shared directory needs a client at its start, to update the member's address. */
+export function needsOwnClient({ members }: OpenMemberOptions): boolean {
+  return members !== undefined;
+}
 
 /** Starts the member in this process. Resolves and rejects like `openMember`. */
 export async function runMember(
@@ -35,7 +43,7 @@ export async function runMember(
   // connect to the old URL.
   const initialCluster = configuration.initialCluster.filter(({ name }) => name === configuration.name);
   const alone = { ...configuration, initialCluster, listenPeerUrls: [], listenClientUrls: [] };
-  await (await startConfigured(options, alone, host)).member.close();
+  await (await startConfigured(options, alone, host)).close();
   return startConfigured(options, configuration, host);
 }
 
@@ -45,6 +53,7 @@ async function startConfigured(
   directoryHost: DirectoryHost | undefined,
 ): Promise<RunningMember> {
   const { settings = {}, signal } = options;
+  const handles = directoryHost === undefined || needsOwnClient(options) ? await importLocalHandle() : null;
   const words = new OptionWords(settings, configuration.initialAdvertisePeerUrls[0]);
   const start = new MemberStart(configuration, {
     logger: memberLogger(options, configuration, words),
@@ -55,56 +64,35 @@ async function startConfigured(
   await start.underWay(signal).catch((error: unknown) => {
     throw words.error(error);
   });
-  let member: EmbeddedMember | null = null;
+  const source = sourceOf(start, configuration, words);
   try {
-    const source = sourceOf(start, configuration, words);
-    member = toHandle(source, await withClientTls(options, configuration), configuration);
-    if (options.members !== undefined && start.server !== null) {
-      await settleAddress(start.server, member.client, configuration);
-    }
-    return { member, trouble: () => source.trouble() };
+    const member = (await handles?.openLocalHandle(start, source, options, configuration)) ?? null;
+    return { ...source, member, close: async () => (member ?? source).close() };
   } catch (error) {
     // What has failed the start may fail the close too, and that error must not replace the cause.
-    await Promise.allSettled([(member ?? start).close()]);
+    await Promise.allSettled([start.close()]);
     throw error;
   }
 }
 
-function sourceOf(start: MemberStart, configuration: ServerConfiguration, words: OptionWords): MemberSource {
+function sourceOf(
+  start: MemberStart,
+  configuration: ServerConfiguration,
+  words: OptionWords,
+): Omit<MemberSource, 'connect'> {
   let failure: Error | null = null;
   const trouble = (): Trouble | null => {
     if (failure !== null) return stopped(failure);
     return start.waiting ?? (start.server && findTrouble(start.server, configuration, words));
   };
-  const local = { api: start, name: configuration.name, trouble };
   return {
     ready: start.ready,
     failed: start.failed.then((error) => (failure = words.error(error))),
     trouble,
-    connect: (credentials) => new LocalConnection(local, credentials),
     clientUrls: () => start.clientUrls,
     isLeader: () => start.server?.status().role === 'leader',
     close: async () => start.close(),
   };
-}
-
-/** Updates the peer URL of a single-member cluster to the one in its options, so that a second member can reach it. */
-async function settleAddress(
-  server: RunningServer,
-  client: QuorateClient,
-  { initialAdvertisePeerUrls: peerUrls }: ServerConfiguration,
-): Promise<void> {
-  const { memberId, configuration } = server.status();
-  const [own, ...others] = configuration.addresses;
-  if (own?.id !== memberId || others.length > 0) return;
-  if (own.peerUrls.map(canonicalUrl).join() === peerUrls.join()) return;
-  await client.updateMember(memberId, peerUrls).catch((error: unknown) => {
-    if (!(error instanceof QuorateError && error.code === 'permission-denied')) throw error;
-    const { message, stack = '' } = error;
-    error.message += `: this member must change its address to ${peerUrls.join()}, so open it once with a user that has the role root`;
-    error.stack = stack.replace(message, () => error.message);
-    throw error;
-  });
 }
 
 /** Prevents split brain: the other listed members would bootstrap a cluster of their own, without this member's data. */

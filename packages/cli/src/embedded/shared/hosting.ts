@@ -6,6 +6,9 @@ import {
   WallClockWatch,
 } from '@quorate/server/internal/directory-host';
 import type { FileLock, LockResult } from '@quorate/storage';
+import type { OpenMemberOptions } from '../member-options.ts';
+import { withClientTls } from '../member-secret.ts';
+import { importLocalHandle, needsOwnClient } from '../running-member.ts';
 import { type HostingProcess, SharedHost } from './shared-host.ts';
 
 /** What only a process that may host needs. It is the whole server, so the others do not load it. */
@@ -19,10 +22,11 @@ export class Hosting implements Disposable {
    * Creates the directory, and loads all that a later takeover needs. A takeover does not create the directory: if that is gone,
    * an empty store must not take its place. Rejects with a `ServerError`.
    */
-  static async prepare(configuration: ServerConfiguration): Promise<Hosting> {
+  static async prepare(options: OpenMemberOptions, configuration: ServerConfiguration): Promise<Hosting> {
     const [dataDir] = await Promise.all([
       createDataDirectory(configuration.dataDir),
       loadStartCode(configuration),
+      needsOwnClient(options) && importLocalHandle().then(async () => withClientTls(options, configuration)),
     ]);
     return new Hosting(dataDir);
   }

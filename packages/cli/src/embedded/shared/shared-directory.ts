@@ -95,6 +95,10 @@ export class SharedDirectory implements HostingProcess {
     this.#warnings = new CapabilityWarnings(given);
   }
 
+  get dataDir(): string {
+    return this.configuration.dataDir;
+  }
+
   get handoverPauseSeconds(): number {
     return this.#succession.handoverPauseSeconds(performance.now());
   }

@@ -90,7 +90,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
     });
     host.#heartbeat = setInterval(() => host.#publish(), heartbeatMs);
     const started = host.#start();
-    parts.defer(async () => started.then(async () => host.#running?.member.close()));
+    parts.defer(async () => started.then(async () => host.#running?.close()));
     return host;
   }
 
@@ -184,11 +184,10 @@ export class SharedHost implements DirectoryHost, GuestObserver {
       if (!signal.aborted) this.#fail(toError(error));
       return;
     }
-    const { ready, failed } = this.#running.member;
+    const { ready, failed } = this.#running;
     void failed.then((failure) => this.#fail(failure));
-    // If `ready` rejects, the member has failed or is closed, and the state says that.
-    void Promise.allSettled([ready]).then(([{ status }]) => {
-      this.#isReady = status === 'fulfilled';
+    void ready.then(() => {
+      this.#isReady = this.#stop === null && !signal.aborted;
       this.#publish();
     });
     this.#publish();
@@ -226,8 +225,8 @@ export class SharedHost implements DirectoryHost, GuestObserver {
       pid: process.pid,
       isOpen: running !== null,
       isReady: this.#isReady,
-      isLeader: running?.member.isLeader ?? false,
-      clientUrls: running?.member.clientUrls ?? [],
+      isLeader: running?.isLeader() ?? false,
+      clientUrls: running?.clientUrls() ?? [],
       trouble: running?.trouble() ?? null,
       failure: this.#announced && toSentError(this.#announced),
       capabilities,

@@ -7,6 +7,7 @@ import {
   parseEndpoint,
   QuorateError,
 } from '@quorate/client';
+import { importOnce } from '@quorate/protocol/internal';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import { clientSocketOf, resolveLinks } from '@quorate/server/internal/directory-sockets';
 import { messageLimits } from '../../message-limits.ts';
@@ -17,6 +18,11 @@ import { withClientTls } from '../member-secret.ts';
 import { SharedConnection } from './shared-connection.ts';
 import { SharedDirectory } from './shared-directory.ts';
 import type { SharedView } from './shared-view.ts';
+import { ThreadedDirectory } from './thread/threaded-directory.ts';
+
+type DirectoryUse = SharedDirectory | ThreadedDirectory;
+
+const importHosting = importOnce(async () => import('./hosting.ts'));
 
 /** Each attempt waits a second for a host, so these last about as long as a call's default timeout. */
 const backupAttemptsMax = 5;
@@ -28,13 +34,10 @@ export async function shareMember(
   configured: ServerConfiguration,
 ): Promise<EmbeddedMember> {
   const options = await withClientTls(given, configured);
-  const absolute = { ...configured, dataDir: resolve(configured.dataDir) };
-  const hosting =
-    options.mayHost === false ? null : await (await import('./hosting.ts')).Hosting.prepare(absolute);
-  const configuration = { ...absolute, dataDir: hosting?.dataDir ?? (await resolveLinks(absolute.dataDir)) };
-  const directory = SharedDirectory.open(options, configuration, hosting);
+  const directory = await openDirectory({ ...options, dataDir: resolve(configured.dataDir) }, configured);
   const { view } = directory;
   await awaitOpened(directory, options.signal);
+  const configuration = { ...configured, dataDir: directory.dataDir };
   const endpoint = parseEndpoint(`unix://${clientSocketOf(configuration.dataDir)}`);
   const overSocket = networkConnector({ endpoints: [endpoint.address], ...messageLimits });
   const source = {
@@ -54,6 +57,19 @@ export async function shareMember(
   });
 }
 
+/** Loads the server only if this thread may host. */
+async function openDirectory(
+  options: OpenMemberOptions,
+  configured: ServerConfiguration,
+): Promise<DirectoryUse> {
+  const { dataDir, mayHost = true, thread = false } = options;
+  if (!mayHost)
+    return SharedDirectory.open(options, { ...configured, dataDir: await resolveLinks(dataDir) }, null);
+  if (thread) return ThreadedDirectory.open(options);
+  const hosting = await (await importHosting()).Hosting.prepare(options, { ...configured, dataDir });
+  return SharedDirectory.open(options, { ...configured, dataDir: hosting.dataDir }, hosting);
+}
+
 /** Retries a backup that finds no host or loses it, as other calls do. The file appears only when it is complete. */
 async function acrossTakeovers(view: SharedView, save: () => Promise<void>): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
@@ -67,7 +83,7 @@ async function acrossTakeovers(view: SharedView, save: () => Promise<void>): Pro
   }
 }
 
-async function awaitOpened(directory: SharedDirectory, signal: AbortSignal | undefined): Promise<void> {
+async function awaitOpened(directory: DirectoryUse, signal: AbortSignal | undefined): Promise<void> {
   const cancel = (): void => void Promise.allSettled([directory.close()]);
   if (signal?.aborted === true) cancel();
   signal?.addEventListener('abort', cancel);

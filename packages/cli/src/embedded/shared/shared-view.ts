@@ -68,7 +68,7 @@ export class SharedView {
       : this.#state.trouble;
   }
 
-  /** Calls `listener` when a host has opened the member, and when this process stops using the directory. Returns its removal. */
+  /** Calls `listener` when a host has opened the member or has ended, and when this process stops using the directory. Returns its removal. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -77,10 +77,10 @@ export class SharedView {
   /** Takes the state of an open member, or null if there is none. */
   show(state: HostState | null): void {
     if (this.hasEnded) return;
-    const isNew = this.#state === null && state !== null;
+    const hasChanged = (this.#state === null) !== (state === null);
     this.#state = state;
     if (state?.isReady === true) this.#readiness.resolve();
-    if (isNew) this.#notify();
+    if (hasChanged) this.#notify();
   }
 
   open(): void {

@@ -1,0 +1,34 @@
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { saveBackup } from '@quorate/backup/internal/backup-file';
+import type { QuorateClient } from '@quorate/client';
+import { describeArgument } from '@quorate/client/internal';
+import type { ServerConfiguration } from '@quorate/server/configuration';
+import { ConfigurationError, ServerError } from '@quorate/server/internal';
+import { StorageError } from '@quorate/storage';
+import { StoreOwner } from '@quorate/storage/internal/owner';
+import { NodeFileSystem } from '@quorate/storage/node';
+
+/** Does the work of `EmbeddedMember.saveBackup`. */
+export async function saveMemberBackup(
+  client: QuorateClient,
+  file: string,
+  { dataDir, backupDir }: ServerConfiguration,
+): Promise<void> {
+  if (typeof file !== 'string' || !existsSync(dirname(file))) {
+    const got = typeof file === 'string' ? file : describeArgument(file);
+    const message = `saveBackup needs the path of a file in a directory that exists, got ${got}`;
+    throw new ConfigurationError([{ source: null, message }]);
+  }
+  try {
+    const isInBackupDir = backupDir !== null && resolve(backupDir) === resolve(dirname(file));
+    const owner = isInBackupDir ? StoreOwner.of(dataDir) : StoreOwner.ofFile(dataDir, file);
+    await saveBackup(new NodeFileSystem(owner), file, snapshotOf(client));
+  } catch (error) {
+    throw error instanceof StorageError ? new ServerError(error.code, error.message, error) : error;
+  }
+}
+
+async function* snapshotOf(client: QuorateClient): AsyncGenerator<Uint8Array, void, undefined> {
+  for await (const { bytes } of client.snapshot()) yield bytes;
+}
