@@ -27,7 +27,13 @@ export function reviveError(
 ): Error {
   const error = new Error(message, cause === null ? undefined : { cause: reviveError(cause, classes) });
   if (Object.hasOwn(classes, name)) Object.setPrototypeOf(error, classes[name]?.prototype ?? null);
+  // Pino logs the name of the constructor as the error's type.
+  else if (name !== 'Error') Object.setPrototypeOf(error, classNamed(name).prototype);
   return Object.assign(error, properties, error.name === name ? {} : { name }, { stack });
+}
+
+function classNamed(name: string): typeof Error {
+  return Object.defineProperty(class extends Error {}, 'name', { value: name }) as typeof Error;
 }
 
 /** The enumerable properties. One that cannot be cloned, such as a function, becomes text. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { ServerError } from '@quorate/server/internal';
-import { reviveError } from './cloned-error.ts';
+import { cloneError, reviveError } from './cloned-error.ts';
 import { ProgramChannel, unreadMax } from './program-channel.ts';
 import { counter } from './thread-messages.ts';
 
@@ -62,4 +62,13 @@ test('a line keeps its bindings, its fields and its error, and is not sent below
     [error.name, error.code, error.message, error.cause.code],
     ['ServerError', 'disk-full', 'full', 'ENOSPC'],
   );
+});
+
+test('an error of an internal class keeps the name of that class, which pino logs as its type', () => {
+  class ReplicaError extends Error {
+    name = 'ReplicaError';
+  }
+  const error = reviveError(cloneError(new ReplicaError('refused', { cause: new Error('gone') })));
+  assert.deepEqual([error.constructor.name, error.name], ['ReplicaError', 'ReplicaError']);
+  assert.equal(error.cause.constructor, Error);
 });
