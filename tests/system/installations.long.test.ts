@@ -260,3 +260,35 @@ for (const format of ['esm', 'cjs']) {
     assert.equal(installed.stdout, 'preloaded\n1\n');
   });
 }
+
+const nextRoute = `import { openMember } from 'quorate';
+
+// The build runs such a route, and saves its answer.
+export const dynamic = 'force-static';
+
+export async function GET() {
+  for (const thread of [false, true]) {
+    await using member = await openMember({ dataDir: 'data', shared: true, thread });
+    const runs = await member.client.increment('runs', 1, { timeoutMs: 120_000 });
+    if (thread) return Response.json(runs);
+  }
+}
+`;
+
+test("Next.js bundles the library, and its standalone output has the file of the member's thread", async () => {
+  const packages = [file, 'next@16.5.3', 'react@19.3.1', 'react-dom@19.3.1'];
+  const { project } = await installInto(at('next'), packages);
+  await mkdir(join(project, 'app/runs'), { recursive: true });
+  await writeFile(join(project, 'app/runs/route.js'), nextRoute);
+  await writeFile(
+    join(project, 'next.config.mjs'),
+    "export default { output: 'standalone', staticPageGenerationTimeout: 600 };",
+  );
+  await succeed(process.execPath, ['node_modules/next/dist/bin/next', 'build'], {
+    directory: project,
+    environment: { NEXT_TELEMETRY_DISABLED: '1' },
+    timeoutMs: 1_200_000,
+  });
+  assert.equal(await readFile(join(project, '.next/server/app/runs.body'), 'utf8'), '2');
+  assert.ok(existsSync(join(project, '.next/standalone/node_modules/quorate/dist/member-thread.js')));
+});

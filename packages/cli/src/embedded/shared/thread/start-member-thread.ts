@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Worker } from 'node:worker_threads';
+import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { codeOf } from '@quorate/protocol/internal/realms';
 import { ConfigurationError } from '@quorate/server/internal';
 import type { ThreadData } from './thread-messages.ts';
@@ -20,12 +20,17 @@ export function startMemberThread(data: ThreadData): Worker {
   const execArgv = memberFlags([...nodeOptions.split(/\s+/), ...process.execArgv]);
   const options = { workerData: data, transferList: [data.port], name: 'quorate', env };
   try {
-    return new Worker(file, { ...options, execArgv });
+    return startWorker(file, { ...options, execArgv });
   } catch (error) {
     // In older releases of Node.js, this flag belongs to the whole process.
     if (codeOf(error) !== 'ERR_WORKER_INVALID_EXEC_ARGV') throw error;
-    return new Worker(file, { ...options, execArgv: execArgv.filter((flag) => flag !== '--use-system-ca') });
+    return startWorker(file, { ...options, execArgv: execArgv.filter((flag) => flag !== '--use-system-ca') });
   }
+}
+
+/** At `new Worker(file)`, Turbopack would bundle every file of the package, and fail the build of a program that has no thread too. */
+function startWorker(file: string, options: WorkerOptions): Worker {
+  return Reflect.construct(Worker, [file, options]);
 }
 
 export function memberFlags(words: readonly string[]): string[] {
@@ -39,12 +44,11 @@ export function memberFlags(words: readonly string[]): string[] {
 /** The script lies beside this file, and has its type. A bundler must not follow the path, or it would add a second copy of the server. */
 function findScript(): string {
   // A bundle in the format CommonJS has no such URL.
-  const own =
-    (import.meta.url as string | undefined)?.startsWith('file:') === true
-      ? fileURLToPath(import.meta.url)
-      : null;
-  const file = own === null ? null : join(dirname(own), `member-thread${extname(own)}`);
-  if (file !== null && existsSync(file)) return file;
+  if ((import.meta.url as string | undefined)?.startsWith('file:') !== true) throw missingScript();
+  // Tools that copy only the needed files of a package, as Next.js does for its standalone output, recognize just this form.
+  const built = join(dirname(fileURLToPath(import.meta.url)), 'member-thread.js');
+  const file = extname(fileURLToPath(import.meta.url)) === '.ts' ? built.replace(/js$/, 'ts') : built;
+  if (existsSync(file)) return file;
   throw missingScript();
 }
 
