@@ -38,6 +38,7 @@ export const extraTopics: readonly ExtraTopic[] = [
       'deploy/{debian,executable}/**',
       'docs/getting-started/install.md',
       'tests/deploy/{boot-host.sh,private-host.ts}',
+      'packages/cli/src/embedded/shared/thread/**',
       'tests/system/harness/{installed-package,first-steps,runtimes,shared-counter}.ts',
     ],
   },
