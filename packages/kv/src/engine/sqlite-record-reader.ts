@@ -6,6 +6,7 @@ import { EngineError } from './engine-error.ts';
 const joinedMaxBytes = 8192;
 const digitZero = 0x30;
 const comma = 0x2c;
+const noBytes = new Uint8Array(0);
 
 /**
  * Gives several records as one buffer, because a buffer costs V8 more than SQLite needs for the record in it. Each has
@@ -69,7 +70,7 @@ export class SqliteRecordReader {
       const valueAt = at + headerBytes;
       const header = bytes.subarray(at, valueAt);
       at = valueAt + valueBytes;
-      yield { position, header, value: bytes.subarray(valueAt, at) };
+      yield { position, header, value: valueBytes === 0 ? noBytes : bytes.subarray(valueAt, at) };
     }
   }
 

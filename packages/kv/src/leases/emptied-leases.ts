@@ -138,8 +138,9 @@ export class EmptiedLeases implements Slots {
 
   hashAt(slot: number): number | null {
     const content = this.#blockOf(slot)?.content;
-    const low = content?.readInt32LE(offsetOf(slot)) ?? 0;
-    const high = content?.readInt32LE(offsetOf(slot) + 4) ?? 0;
+    if (content === undefined) return null;
+    const low = int32At(content, offsetOf(slot));
+    const high = int32At(content, offsetOf(slot) + 4);
     return low === 0 && high === 0 ? null : hashOf(low, high);
   }
 
@@ -191,6 +192,12 @@ export class EmptiedLeases implements Slots {
 
 function offsetOf(slot: number): number {
   return headerBytes + (slot % blockLeases) * leaseBytes;
+}
+
+/** Like `readInt32LE`, without the checks of its argument, which a start would make twice for each lease. */
+function int32At(bytes: Uint8Array, at: number): number {
+  const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
+  return low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24);
 }
 
 function entryName(number: number): string {

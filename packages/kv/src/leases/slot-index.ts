@@ -1,5 +1,6 @@
 /** The index grows shard by shard, so that no insertion moves more than this part of it. */
-const shardCount = 256;
+const shardBits = 8;
+const shardCount = 2 ** shardBits;
 const cellsMin = 8;
 
 /** What the slots hold. */
@@ -71,7 +72,7 @@ function newShard(ids: number): Shard {
 }
 
 function shardOf(hash: number): number {
-  return Math.floor(hash / (2 ** 32 / shardCount));
+  return hash >>> (32 - shardBits);
 }
 
 function insert(shard: Shard, slot: number, hash: number): void {
