@@ -121,3 +121,22 @@ test('expire and ttl of a view use its prefix, and leave the value as it is', as
   assert.deepEqual([await holds.ttl('a'), await holds.get('a')], [Infinity, { cents: 1_250 }]);
   await assert.rejects(holds.expire('a', 60, { NX: true } as never), { code: 'invalid-argument' });
 });
+
+test('a view counts what it lists: values with leases too, but no locks and no other prefix', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  const orders = client.values('orders/', z.string());
+  assert.equal(await orders.count(), 0);
+  const { id } = await client.grantLease({ ttlSeconds: 3_600 });
+  await Promise.all([
+    orders.put('a', 'x'),
+    orders.put('b', 'x', { ttlSeconds: 3_600 }),
+    client.put('orders2', 'x'),
+  ]);
+  assert.equal(await orders.count(), 2);
+  const { revision } = await orders.put(id.toString(16), 'a registration', { lease: id });
+  await client.lock('orders/a', { ttlSeconds: 3_600 });
+  await orders.put('c', 'x');
+  assert.deepEqual([await orders.count(), (await Array.fromAsync(orders.list())).length], [4, 4]);
+  assert.equal(await orders.count({ revision }), 3);
+});

@@ -29,3 +29,19 @@ export async function* decodeEntries<Input, Output>(
     if (left === 0) return;
   }
 }
+
+/** Counts the entries that `decodeEntries` would not skip. It reads the values only if some key may be that of a lock. */
+export async function countValues<Input, Output>(
+  read: (keysOnly: boolean) => AsyncIterable<KeyValue>,
+  prefix: string,
+  codec: Pick<JsonCodec<Input, Output>, 'decode'>,
+  keysOnly = true,
+): Promise<number> {
+  let count = 0;
+  for await (const entry of read(keysOnly)) {
+    const mayBeLock = entry.lease !== 0n && isLockAmongValues(entry, nameAfter(prefix, entry.key));
+    if (mayBeLock && keysOnly) return countValues(read, prefix, codec, false);
+    if (!mayBeLock || (await codec.decode(entry)).error === null) count += 1;
+  }
+  return count;
+}

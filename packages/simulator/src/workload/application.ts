@@ -193,6 +193,7 @@ export class Application {
         async (call) => (await values.getMany(keys, call)).map((value) => value && json(value)),
         (all) => keys.map((each) => valueAt(each, all)),
       ],
+      ['values.count', async (call) => values.count(call), (all) => all.length],
       ['count', async (call) => client.count({ prefix }, call), (all) => all.length],
       [
         'getMany',
