@@ -21,7 +21,12 @@ test('a start rejects with its own error, although its cleanup fails too', async
   };
   const warn = (_fields, message) => warnings.push(message);
   const logger = { trace: ignore, debug: ignore, info, warn, error: ignore, child: () => logger };
-  const directoryHost = { lock: { release: async () => undefined }, clockStepMs: () => 0, serve };
+  const directoryHost = {
+    lock: { release: async () => undefined },
+    clockStepMs: () => 0,
+    concerns: () => [],
+    serve,
+  };
   const dataDir = await mkdtemp(join(tmpdir(), 'quorate-server-'));
   context.after(async () => rm(dataDir, { recursive: true }));
   await writeFile(join(dataDir, 'lock'), '');

@@ -49,6 +49,13 @@ export type EmbeddedMember = AsyncDisposable & {
    */
   saveBackup(file: string): Promise<void>;
   /**
+   * Returns the member's metrics in Prometheus' text format, for a route of your own. It needs no port and no login. With
+   * `shared`, every process gets the same metrics, and the call waits up to five seconds for a host.
+   *
+   * Rejects with `unavailable` if the member is not running, and with `client-closed` after `close`.
+   */
+  metrics(): Promise<string>;
+  /**
    * Transfers leadership, closes `client` and closes the files. Any loop over `client.watch` or `client.observe` ends
    * without an error. Any pending call rejects with `client-closed`. Idempotent.
    *

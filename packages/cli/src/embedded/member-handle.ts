@@ -1,4 +1,4 @@
-import type { Connection, Credentials } from '@quorate/client';
+import { type Connection, type Credentials, QuorateError } from '@quorate/client';
 import { ServerError } from '@quorate/server/internal';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { EmbeddedMember } from './embedded-member.ts';
@@ -16,6 +16,8 @@ export interface MemberSource {
   connect(credentials: Credentials): Connection;
   clientUrls(): readonly string[];
   isLeader(): boolean;
+  /** Null while the start waits for other members. */
+  metrics(): Promise<string | null>;
   close(): Promise<void>;
 }
 
@@ -42,7 +44,18 @@ export function toHandle(
       peerUrls: configuration.initialAdvertisePeerUrls,
     },
   );
+  let isClosed = false;
+  const metrics = async (): Promise<string> => {
+    if (isClosed) throw new QuorateError('client-closed', `member ${name} is closed`);
+    const text = source.trouble()?.hasStopped === true ? null : await source.metrics();
+    if (text !== null) return text;
+    throw new QuorateError(
+      'unavailable',
+      `member ${name} ${source.trouble()?.cause ?? 'has not started yet'}`,
+    );
+  };
   const close = async (): Promise<void> => {
+    isClosed = true;
     const reason = source.trouble()?.cause;
     const message = `member ${name} was closed before it was ready${reason === undefined ? '' : `: it ${reason}`}`;
     ready.reject(new ServerError('start-cancelled', message));
@@ -60,6 +73,7 @@ export function toHandle(
       return source.isLeader();
     },
     saveBackup: async (file) => saveMemberBackup(client, file, configuration),
+    metrics,
     close,
     [Symbol.asyncDispose]: close,
   };

@@ -91,6 +91,7 @@ function sourceOf(
     trouble,
     clientUrls: () => start.clientUrls,
     isLeader: () => start.server?.status().role === 'leader',
+    metrics: async () => start.server?.readMetrics() ?? null,
     close: async () => start.close(),
   };
 }

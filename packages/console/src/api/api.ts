@@ -37,6 +37,10 @@ export class Api {
     return this.#connection.isBalanced;
   }
 
+  get host(): Connection['host'] {
+    return this.#connection.host;
+  }
+
   /** Calls a method that answers once. */
   async call<Request, Response>(
     method: Method<Request, Response>,

@@ -1,7 +1,15 @@
 import { signal } from '@preact/signals';
 
+/** The process that runs the member of a shared directory. */
+export type Host = { readonly pid: number; readonly release: string; readonly processes: number };
+
 /** What a member says about itself without a login. `origins` are those of the voters of its cluster. */
-type Identity = { readonly clusterId: string; readonly name: string; readonly origins: readonly string[] };
+type Identity = {
+  readonly clusterId: string;
+  readonly name: string;
+  readonly origins: readonly string[];
+  readonly host?: Host;
+};
 
 /** A member that gets the calls of the page. */
 export type Target = {
@@ -25,6 +33,7 @@ export class Connection {
   readonly #home: string;
   readonly #target;
   readonly #silentSinceMs = signal<number | null>(null);
+  readonly #host = signal<Host | null>(null);
   #leaving = new AbortController();
   /** The first answer counts, because the page's content security policy names the members of that time. */
   #first: Identity | null = null;
@@ -41,6 +50,11 @@ export class Connection {
 
   get target(): Target {
     return this.#target.value;
+  }
+
+  /** The host of the member that has served the page. Null unless that has a shared directory. */
+  get host(): Host | null {
+    return this.#host.value;
   }
 
   /** The name of the member that has served the page, if the page now calls another one. Otherwise null. */
@@ -108,6 +122,8 @@ export class Connection {
     if (root === this.#home) this.#isHomeTaken = isForeign;
     if (isForeign) throw new Error(`${root} belongs to another cluster`);
     if (root !== this.#home) return { name: identity.name, root };
+    const host = identity.host ?? null;
+    if (JSON.stringify(host) !== JSON.stringify(this.#host.peek())) this.#host.value = host;
     const { name, origins } = this.#first;
     this.#isHomeShared ||= identity.name !== name || !origins.includes(root.slice(0, -1));
     return { name: this.#homeName, root };

@@ -24,6 +24,8 @@ export type FrontOptions = ApiOptions & {
   readonly budget: MemoryBudget;
   /** The response to `/metrics`. */
   readonly metrics: () => Promise<MetricsText>;
+  /** For the member of a shared directory, whose host the console names. */
+  readonly directoryHost?: { describe(): object } | undefined;
 };
 
 /** What all fronts of a member share. */

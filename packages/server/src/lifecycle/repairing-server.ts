@@ -76,6 +76,11 @@ export class RepairingServer implements RunningServer {
     return this.#server.status();
   }
 
+  /** @internal */
+  async readMetrics(): Promise<string> {
+    return this.#server.readMetrics();
+  }
+
   peers(): ReturnType<RunningServer['peers']> {
     return this.#server.peers();
   }

@@ -23,6 +23,8 @@ export type RunningServer = {
   /** The methods of the API by path, for clients in the same process. */
   readonly methods: ReadonlyMap<string, ApiMethod>;
   status(): ReplicaStatus;
+  /** @internal The answer to `/metrics`. */
+  readMetrics(): Promise<string>;
   /** The other members, as far as this one knows them, and why it cannot reach them. */
   peers(): readonly Pick<PeerConnection, 'id' | 'name' | 'urls' | 'problem'>[];
   /**

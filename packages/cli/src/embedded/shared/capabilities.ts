@@ -34,3 +34,11 @@ export function capabilitiesOf(
 export function hasAll(own: readonly string[], others: readonly string[]): boolean {
   return others.every((capability) => own.includes(capability));
 }
+
+/** The kinds of backup that a configuration asks for. */
+export function backupsOf({ continuousBackup, backupDir }: ServerConfiguration): readonly string[] {
+  return [
+    ...(continuousBackup === undefined ? [] : ['backupUrl']),
+    ...(backupDir === null ? [] : ["settings['backup-dir']"]),
+  ];
+}

@@ -33,6 +33,14 @@ export class Guests {
     this.#observer = observer;
   }
 
+  get count(): number {
+    return this.#all.size;
+  }
+
+  get introductions(): readonly Introduction[] {
+    return [...this.#all].flatMap(({ introduction }) => introduction ?? []);
+  }
+
   accept(socket: Socket): void {
     const guest: Guest = { socket, introduction: null, sentLine: '' };
     this.#all.add(guest);

@@ -8,7 +8,7 @@ import { ServerError } from '@quorate/server/internal';
 import { callHost, handoverSocketOf, lastHolderOf } from '@quorate/server/internal/directory-sockets';
 import { warnOnce } from '../member-configuration.ts';
 import type { OpenMemberOptions } from '../member-options.ts';
-import { capabilitiesOf } from './capabilities.ts';
+import { backupsOf, capabilitiesOf } from './capabilities.ts';
 import { CapabilityWarnings } from './capability-warnings.ts';
 import { decideHosting, deservesHandover, unsharedTries } from './decide-hosting.ts';
 import { type DirectoryIdentity, identifyDirectory, isSameDirectory } from './directory-identity.ts';
@@ -36,8 +36,8 @@ const lingerMs = 100;
 const openBeatsMax = 100;
 /** After so many, a process stops waiting for a host that hands over. */
 const heldBeatsMax = 10;
-/** After asking for a handover so many times, `openMember` no longer waits for one. */
-const openAsksMax = 30;
+/** After so many states and heartbeats, `openMember` no longer waits for a handover. */
+const handoverWaitsMax = 30;
 
 /**
  * One process's use of a shared data directory. It gathers facts about the directory and its host, lets `decideHosting` choose,
@@ -64,7 +64,7 @@ export class SharedDirectory implements HostingProcess {
   /** Whether the last host fell silent while it handed over, so that this process must not wait for it. */
   #skipsHandover = false;
   #tries = 0;
-  #asks = 0;
+  #handoverWaits = 0;
   #lackingSinceMs: number | null = null;
   /** Why the last start after a handover has failed. */
   #handoverFailure: string | null = null;
@@ -314,6 +314,8 @@ export class SharedDirectory implements HostingProcess {
     const mayHost = this.#hosting !== null;
     const hasFailedStart = this.#handoverFailure !== null;
     const introduction: Introduction = {
+      pid: process.pid,
+      backups: backupsOf(this.configuration),
       mayHost,
       capabilities,
       openedMs: this.#openedMs,
@@ -367,10 +369,11 @@ export class SharedDirectory implements HostingProcess {
     if (state === null) return;
     const { pid, capabilities } = state;
     const obstacle = this.#handoverObstacle(capabilities);
-    // A member that is not ready may need a long time to start again.
-    const asks = socket !== null && obstacle === null && state.isReady;
-    if (asks) this.#introduce(socket, true);
-    if (!asks || (this.#asks += 1) > openAsksMax) this.view.open();
+    const wantsHandover = socket !== null && obstacle === null;
+    // A member that is not ready may need a long time to start again. A single member is ready within moments.
+    if (wantsHandover && state.isReady) this.#introduce(socket, true);
+    const waits = wantsHandover && (state.isReady || state.members === '');
+    if (!waits || (this.#handoverWaits += 1) > handoverWaitsMax) this.view.open();
     const due = this.#warnings.see(
       { pid, capabilities, isSelf: socket === null, obstacle },
       performance.now(),

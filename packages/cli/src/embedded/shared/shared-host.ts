@@ -1,15 +1,19 @@
 import { rm } from 'node:fs/promises';
 import type { Server, Socket } from 'node:net';
 import { clearInterval, setInterval } from 'node:timers';
+import type { diagnostics } from '@quorate/protocol';
 import { messageOf, toError } from '@quorate/protocol/internal/realms';
 import { CleanupStack } from '@quorate/replica/internal';
 import { ServerError } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
-import type { DirectoryHost, WallClockWatch } from '@quorate/server/internal/directory-host';
+import type { DirectoryHost, HostDescription, WallClockWatch } from '@quorate/server/internal/directory-host';
 import { clientSocketOf, handoverSocketOf, hostSocketOf } from '@quorate/server/internal/directory-sockets';
 import type { FileLock } from '@quorate/storage';
+import { readVersion } from '../../version.ts';
+import { warnOnce } from '../member-configuration.ts';
 import type { OpenMemberOptions } from '../member-options.ts';
 import { type RunningMember, runMember } from '../running-member.ts';
+import { backupConcerns, recordBackup } from './backup-concerns.ts';
 import type { DirectoryIdentity } from './directory-identity.ts';
 import { type Guest, type GuestObserver, Guests } from './guests.ts';
 import { keepListening, openServer } from './shared-sockets.ts';
@@ -105,6 +109,14 @@ export class SharedHost implements DirectoryHost, GuestObserver {
     return this.#wallClock.stepMs();
   }
 
+  describe(): HostDescription {
+    return { pid: process.pid, release: readVersion(), processes: this.#guests.count + 1 };
+  }
+
+  concerns(): readonly diagnostics.Concern[] {
+    return backupConcerns(this.#process.configuration, this.#guests.introductions);
+  }
+
   serve(accept: ((socket: Socket) => void) | null): void {
     this.#accept = accept;
     if (accept === null) return;
@@ -191,6 +203,9 @@ export class SharedHost implements DirectoryHost, GuestObserver {
       this.#publish();
     });
     this.#publish();
+    await recordBackup(configuration).catch((error: unknown) =>
+      warnOnce(`doctor will not know that this store had a backup: ${messageOf(error)}`, 'QUORATE_SHARED'),
+    );
   }
 
   #fail(error: Error): void {
@@ -222,7 +237,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
     const running = this.#closing.signal.aborted ? null : this.#running;
     return {
       ...identityOf(configuration),
-      pid: process.pid,
+      ...this.describe(),
       isOpen: running !== null,
       isReady: this.#isReady,
       isLeader: running?.isLeader() ?? false,

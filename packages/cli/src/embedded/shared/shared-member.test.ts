@@ -345,3 +345,15 @@ test('processes that arrive during a fruitless handover become clients too', asy
   await host.close();
   assert.equal(existsSync(join(dataDir, 'sockets')), false);
 });
+
+test('every process gets the metrics without a port, also through a takeover', async (context) => {
+  const { open, directory } = await setUp(context);
+  const [host, guest] = [await open(), await open()];
+  const plain = await open({ dataDir: join(directory, 'plain'), shared: false });
+  for (const member of [plain, host, guest]) {
+    await member.ready;
+    assert.match(await member.metrics(), /^etcd_server_has_leader 1$/m);
+    await member.close();
+    await assert.rejects(member.metrics(), { code: 'client-closed' });
+  }
+});

@@ -17,6 +17,7 @@ import type { OpenMemberOptions } from '../member-options.ts';
 import { withClientTls } from '../member-secret.ts';
 import { SharedConnection } from './shared-connection.ts';
 import { SharedDirectory } from './shared-directory.ts';
+import { readSharedMetrics } from './shared-metrics.ts';
 import type { SharedView } from './shared-view.ts';
 import { ThreadedDirectory } from './thread/threaded-directory.ts';
 
@@ -48,6 +49,7 @@ export async function shareMember(
       new SharedConnection(view, configuration.name, overSocket(endpoint, credentials)),
     clientUrls: () => view.state?.clientUrls ?? [],
     isLeader: () => view.state?.isLeader ?? false,
+    metrics: async () => readSharedMetrics(configuration.dataDir, view),
     close: async () => directory.close(),
   };
   const member = toHandle(source, options, configuration);

@@ -27,6 +27,9 @@ export type HostState = SharedIdentity & {
   readonly failure: SentError | null;
   /** A host of release 0.7.0 sends none of the following fields. */
   readonly capabilities?: readonly string[];
+  readonly release?: string;
+  /** The host and all that are connected to it. */
+  readonly processes?: number;
   /** `DirectoryIdentity.file` of the host's directory. */
   readonly directory?: string | undefined;
   /** How long no handover may happen, because the last one has brought no backup yet. */
@@ -40,6 +43,9 @@ export type HostState = SharedIdentity & {
 
 /** A process sends this, as one line of JSON, when it has connected, and again to ask for a handover. */
 export type Introduction = {
+  readonly pid: number;
+  /** See `backupsOf`. */
+  readonly backups: readonly string[];
   readonly mayHost: boolean;
   readonly capabilities: readonly string[];
   /** When the process called `openMember`, by the machine's monotonic clock. */
@@ -52,11 +58,11 @@ export type Introduction = {
 /** Null if the line is not an introduction. */
 export function parseIntroduction(line: string): Introduction | null {
   try {
-    const { mayHost, capabilities, openedMs, asksForHandover, hasFailedStart } = Object(
-      JSON.parse(line),
-    ) as Introduction;
-    if (!Array.isArray(capabilities) || typeof openedMs !== 'number') return null;
-    return { mayHost, capabilities, openedMs, asksForHandover, hasFailedStart };
+    const introduction = Object(JSON.parse(line)) as Introduction;
+    const { capabilities, backups, openedMs } = introduction;
+    return Array.isArray(capabilities) && Array.isArray(backups) && typeof openedMs === 'number'
+      ? introduction
+      : null;
   } catch (error) {
     if (error instanceof SyntaxError) return null;
     throw error;

@@ -38,6 +38,12 @@ export function ClusterPage({ api }: PageProps) {
         </div>
       </div>
       <MemberTable api={api} view={view} />
+      {api.host !== null && (
+        <p class="muted">
+          The host is process {api.host.pid}, with release {api.host.release}. Processes that share the store:{' '}
+          {api.host.processes}.
+        </p>
+      )}
       <CommandBlock command="quorate status" />
       <HistoryPlots view={view} />
     </>

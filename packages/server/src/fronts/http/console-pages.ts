@@ -31,8 +31,10 @@ export const consolePath = '/console/';
  */
 export class ConsolePages {
   readonly #member: FrontContext['member'];
+  readonly #directoryHost: FrontContext['directoryHost'];
 
-  constructor(member: FrontContext['member']) {
+  constructor(member: FrontContext['member'], directoryHost?: FrontContext['directoryHost']) {
+    this.#directoryHost = directoryHost;
     this.#member = member;
   }
 
@@ -66,7 +68,12 @@ export class ConsolePages {
     // Learners refuse most calls.
     const voters = memberOrigins(this.#member).filter(({ isLearner }) => !isLearner);
     const origins = [...new Set(voters.map(({ origin }) => origin))];
-    const identity = { clusterId: clusterId.toString(16), name, origins };
+    const identity = {
+      clusterId: clusterId.toString(16),
+      name,
+      origins,
+      host: this.#directoryHost?.describe(),
+    };
     return { ...json(200, identity), headers: { 'cache-control': 'no-store' } };
   }
 }

@@ -26,7 +26,7 @@ export function openHttp(context: FrontContext, gateway: Gateway, plain: PlainAp
   const webAccess = new WebAccess({ allowedOrigins: cors, allowedHosts: hostWhitelist, requiresLogin }, () =>
     hasConsole ? memberOrigins(context.member).map(({ origin }) => origin) : [],
   );
-  const pages = hasConsole ? new ConsolePages(context.member) : null;
+  const pages = hasConsole ? new ConsolePages(context.member, context.directoryHost) : null;
   return new HttpServer(async (request, response) => {
     const [path] = targetOf(request);
     const isKey = isPathOfKeys(path);

@@ -27,6 +27,7 @@ type CheckedMember = {
   /** What the start has warned about in the configuration, as far as it still holds. */
   readonly mistakes: () => readonly string[];
   readonly slowRequests: SlowRequests | undefined;
+  readonly directoryHost?: { concerns(): readonly diagnostics.Concern[] } | undefined;
   readonly bootstrapGuard?: { concerns(): readonly diagnostics.Concern[] } | undefined;
 };
 
@@ -80,7 +81,8 @@ export class Checkup {
     });
     const slow = slowRequests && slowStageConcerns(slowRequests.lastMinute(), slowRequests.thresholdMs);
     const atBootstrap = this.#member.bootstrapGuard?.concerns();
-    return [...present, ...(atBootstrap ?? []), ...this.#trends.concerns(), ...(slow ?? [])];
+    const ofSharing = this.#member.directoryHost?.concerns() ?? [];
+    return [...present, ...(atBootstrap ?? []), ...ofSharing, ...this.#trends.concerns(), ...(slow ?? [])];
   }
 
   async stop(): Promise<void> {
