@@ -92,6 +92,7 @@ export const extraTopics: readonly ExtraTopic[] = [
       'packages/{console,playground}/**',
       'packages/api/src/{browse,reports}/**',
       'packages/server/src/fronts/http/**',
+      'packages/cli/src/command-line/console/**',
       'docs/{.vitepress,typedoc}/**',
       'tests/{console,playground}/**',
       'tests/system/harness/chromium.ts',

@@ -18,6 +18,7 @@ const commands: CommandTable = {
   backup: async () => (await import('./commands/backup.ts')).addBackup,
   migrate: async () => (await import('./commands/migrate.ts')).addMigrate,
   ...clientCommands,
+  console: async () => (await import('./commands/console.ts')).addConsole,
   bench: async () => (await import('./commands/bench.ts')).addBench,
   shell: async () => (await import('./commands/shell.ts')).addShell,
   completion: async () => (await import('./commands/completion.ts')).addCompletion,
@@ -65,7 +66,7 @@ ${Object.values(exitCodes)
   .join('\n')}
 
 Environment:
-  QUORATE_ENDPOINTS  the members that client commands talk to, unless --endpoints is given
+  QUORATE_ENDPOINTS  the members that client commands talk to, unless --endpoints or --data-dir is given
   QUORATE_CACERT, QUORATE_CERT, QUORATE_KEY, QUORATE_USER, QUORATE_PASSWORD,
   QUORATE_CLUSTER_SECRET_FILE
                      the certificates and the user of client commands, unless options give them

@@ -2,11 +2,13 @@ import { type Alarm, type CallOptions, type QuorateClient, QuorateError } from '
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
+import { hostText } from '../connection/directory-host.ts';
+import { hostOf } from '../connection/host-of.ts';
 import { explainNoSpace } from '../connection/largest-prefixes.ts';
 import { lacksClientAddress } from '../connection/located-member.ts';
 import type { Context } from '../context.ts';
 import { checkCluster, checkLeader } from '../doctor/cluster-checks.ts';
-import { doctorLimits, type ExaminedMember, type Finding } from '../doctor/examination.ts';
+import { Check, doctorLimits, type ExaminedMember, type Finding } from '../doctor/examination.ts';
 import { formatFindings } from '../doctor/format-findings.ts';
 import { findTwoTimelines } from '../doctor/history-id-check.ts';
 import { checkMember } from '../doctor/member-checks.ts';
@@ -34,10 +36,12 @@ export function addDoctor(program: Command, cli: Invocation): void {
     const { context } = cli;
     const call = { timeoutMs: parseDuration('--timeout', options.timeout ?? '5s'), signal: context.signal };
     const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
+    const host = await hostOf(options, context, call.timeoutMs);
     const survey = new Survey(cli, options, call);
     const { members, others, committed } = await examine(survey, new ServiceProbe(cli, options, call), call);
-    const report = async (findings: readonly Finding[]): Promise<void> => {
-      await cli.print(options, { findings }, formatFindings(findings, context));
+    const report = async (found: readonly Finding[]): Promise<void> => {
+      const findings = host === null ? found : [new Check('host').ok(hostText(host)), ...found];
+      await cli.print(options, { findings, ...(host && { host }) }, formatFindings(findings, context));
       const failures = findings.filter(({ severity }) => severity === 'failure').length;
       if (failures > 0) throw new CliError(`${counted(failures, 'check')} failed`, { isReported: true });
     };

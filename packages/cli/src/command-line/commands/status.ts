@@ -3,6 +3,8 @@ import { alarmAdvice, isStaleMessage, notJoinedReason } from '@quorate/protocol/
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
+import { hostText } from '../connection/directory-host.ts';
+import { hostOf } from '../connection/host-of.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-code.ts';
 import { formatTable } from '../format/table.ts';
@@ -34,7 +36,7 @@ type Report = {
 
 const description = `Shows the role, the log position and the data size of every member.
 
-The command asks every given endpoint and every member. VERSION is the member's release of Quorate, and lines below the table have the history id and the cluster version. Another says so if nilext writes are on. With --json, "historyId" of each member has its history id or null, "clusterVersion" has that version, "nilext" is true or false, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 1 if more than one cluster or history answers, and 4 if no member leads or the alarm STALE is raised.`;
+The command asks every given endpoint and every member. VERSION is the member's release of Quorate, and lines below the table have the history id and the cluster version. Another says so if nilext writes are on, and with --data-dir one names the host, which is "host" in the JSON. With --json, "historyId" of each member has its history id or null, "clusterVersion" has that version, "nilext" is true or false, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 1 if more than one cluster or history answers, and 4 if no member leads or the alarm STALE is raised.`;
 
 /** `quorate status` */
 export function addStatus(program: Command, cli: Invocation): void {
@@ -49,6 +51,7 @@ export function addStatus(program: Command, cli: Invocation): void {
       timeoutMs: parseDuration('--timeout', options.timeout ?? '3s'),
       signal: cli.context.signal,
     };
+    const host = await hostOf(options, cli.context, parseDuration('--timeout', options.timeout ?? '5s'));
     const survey = new Survey(cli, options, call);
     const { members, others } = await survey.all((client, url) => client.release(url, call));
     const [identity, ...rest] = checkIdentity(members, others);
@@ -71,8 +74,17 @@ export function addStatus(program: Command, cli: Invocation): void {
     const lines = history === null ? problems : [...problems, `history ${history}`];
     await cli.print(
       options,
-      { members: reports.map(toJson), clusterVersion, nilext: version.found?.isNilext ?? null, problems },
-      toTable(reports, cli.context) + lines.map((text) => `${text}\n`).join('') + versionLine(version),
+      {
+        members: reports.map(toJson),
+        clusterVersion,
+        nilext: version.found?.isNilext ?? null,
+        problems,
+        ...(host && { host }),
+      },
+      toTable(reports, cli.context) +
+        lines.map((text) => `${text}\n`).join('') +
+        versionLine(version) +
+        (host === null ? '' : `host: ${hostText(host)}\n`),
     );
     if (identity.severity === 'failure') {
       throw new CliError('more than one cluster answers', { hint: identity.advice ?? '' });

@@ -1,6 +1,6 @@
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { QuorateClient, TlsOptions } from '@quorate/client';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { messageLimits } from '../../message-limits.ts';
 import { usageError } from '../cli-error.ts';
 import { clientVariables } from './client-variables.ts';
@@ -23,7 +23,9 @@ export type AccessOptions = LoginOptions & {
 
 /** The options of every command that sends requests to a cluster. */
 export type ConnectionOptions = AccessOptions & {
+  /** If a command adds this to options with `dataDir`, to ask a single member, it takes precedence. */
   readonly endpoints?: string;
+  readonly dataDir?: string;
   readonly timeout?: string;
 };
 
@@ -32,6 +34,7 @@ export type Access = { readonly tls?: TlsOptions; readonly user?: KnownUser };
 
 export const connectionOptionNames: readonly (keyof ConnectionOptions)[] = [
   'endpoints',
+  'dataDir',
   'timeout',
   'clusterSecretFile',
   'cacert',
@@ -43,10 +46,14 @@ export const connectionOptionNames: readonly (keyof ConnectionOptions)[] = [
   'passwordFile',
 ];
 
+/** The options that say where to connect. One of them after the name of the command replaces both before it. */
+const targetNames: readonly string[] = ['endpoints', 'dataDir'];
+
 const defaultEndpoints = `127.0.0.1:${defaultClientPort}`;
 
 /** The number of retries after a pause. It is small, so that a command soon reports that no member answers. */
 const retriesMax = 3;
+const takeoverRetry = { maxMs: 100 };
 
 /** Opens clients for the commands of one command line, or of a shell. */
 export interface ClientSource {
@@ -65,6 +72,7 @@ export function withConnection(command: Command): Command {
   command
     .optionsGroup('Connection:')
     .option('-e, --endpoints <list>', endpointsHelp)
+    .addOption(new Option('--data-dir <dir>', dataDirHelp).conflicts('endpoints'))
     .option('--timeout <duration>', 'give up after this time: 500ms, 5s, 1m (default: 5s)');
   return withAccess(withSecret(command));
 }
@@ -95,7 +103,13 @@ export function withAccess(command: Command): Command {
 /** Allows the same options before the name of the command, as in etcdctl. Options after the name take precedence. */
 export function takeConnectionFromProgram(program: Command): void {
   withConnection(program.enablePositionalOptions()).hook('preAction', (_program, command) => {
+    const takesDataDir = command.options.some(({ description }) => description === dataDirHelp);
+    // For the other commands it has another meaning, and must not be lost.
+    if (program.getOptionValue('dataDir') !== undefined && !takesDataDir)
+      throw usageError(`--data-dir must come after "${command.name()}", if that command has it`);
+    const hasTarget = targetNames.some((name) => command.getOptionValue(name) !== undefined);
     for (const name of connectionOptionNames) {
+      if (hasTarget && targetNames.includes(name)) continue;
       const value: unknown = program.getOptionValue(name);
       if (value !== undefined && command.getOptionValue(name) === undefined) {
         command.setOptionValue(name, value);
@@ -109,8 +123,21 @@ const userHelp =
 
 const endpointsHelp = `members to talk to: host:port, URLs or unix://FILE, separated by commas (default: $QUORATE_ENDPOINTS, the members of a running "quorate up", or ${defaultEndpoints})`;
 
-/** The endpoints from the option, the environment variable, a local cluster or the default. */
+export const dataDirHelp = 'talk to the running shared store in this directory, the dataDir of openMember';
+
+/** The shared directory that the options lead to, by `--data-dir` or by the path of its socket. Null if there is none. */
+export function sharedDirectoryOf(options: ConnectionOptions, context: Context): string | null {
+  const dataDir = /^unix:(?:\/\/)?(.+)[/\\]sockets[/\\]client\.sock$/.exec(
+    endpointsOf(options, context),
+  )?.[1];
+  return dataDir === undefined || dataDir.includes(',unix:') ? null : resolve(context.directory, dataDir);
+}
+
+/** The endpoints from the options, the environment variable, a local cluster or the default. */
 export function endpointsOf(options: ConnectionOptions, context: Context): string {
+  if (options.dataDir === '') throw usageError('--data-dir is empty');
+  if (options.endpoints === undefined && options.dataDir !== undefined)
+    return `unix://${join(resolve(context.directory, options.dataDir), 'sockets', 'client.sock')}`;
   const given = options.endpoints ?? (context.environment[clientVariables.endpoints] || undefined);
   if (given !== undefined) return given;
   const local = findLocalCluster(context);
@@ -220,11 +247,17 @@ async function openClient(
   // Import the client here, because members and the help do not need it.
   const { QuorateClient, QuorateError } = await import('@quorate/client');
   const timeoutMs = parseDuration('--timeout', options.timeout ?? '5s');
+  const endpoints = endpointsOf(options, context);
+  const dataDir = options.dataDir === undefined ? null : sharedDirectoryOf(options, context);
+  if (dataDir !== null && options.endpoints === undefined)
+    await (await import('./directory-host.ts')).awaitHost(dataDir, context.signal);
   try {
     return new QuorateClient({
-      endpoints: endpointsOf(options, context),
+      // The path of a directory may have commas. Its calls wait through a takeover, for up to their timeout.
+      ...(dataDir === null
+        ? { endpoints, retry: { retriesMax } }
+        : { endpoints: [endpoints], retry: takeoverRetry }),
       timeoutMs,
-      retry: { retriesMax },
       ...messageLimits,
       ...access,
     });

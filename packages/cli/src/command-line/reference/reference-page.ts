@@ -30,8 +30,8 @@ every member: if one is down, the command asks the next. Without either, it uses
 2. all members of your running \`quorate up\` that has port 2379, from any directory
 3. \`127.0.0.1:2379\`
 
-An endpoint can also be a Unix socket. \`--endpoints unix://DIR/sockets/client.sock\` reaches the member of a
-[shared directory](open-member.md#who-may-connect).
+\`--data-dir DIR\` reaches the running member of a [shared directory](../guides/embedded-operations.md) instead. It waits through a
+takeover, and creates nothing. \`QUORATE_DATA_DIR\` does not set it. An endpoint can also be a Unix socket: \`unix://FILE\`.
 
 | To | Option | Variable |
 |---|---|---|

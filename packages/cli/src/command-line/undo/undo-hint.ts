@@ -39,6 +39,7 @@ function scopeOf(prefix: Uint8Array): readonly string[] {
 function connectionWords(options: ConnectionOptions): readonly string[] {
   const values = {
     '--endpoints': options.endpoints,
+    '--data-dir': options.dataDir,
     '--timeout': options.timeout,
     '--cluster-secret-file': options.clusterSecretFile,
     '--cacert': options.cacert,

@@ -1,0 +1,86 @@
+import { existsSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { codeOf, messageOf } from '@quorate/protocol/internal/realms';
+import { callHost, lastHolderOf } from '@quorate/server/internal/directory-sockets';
+import { followHost } from '../../embedded/shared/follow-host.ts';
+import { explainNoHost } from '../../embedded/shared/no-host.ts';
+import type { HostState } from '../../embedded/shared/shared-state.ts';
+import { CliError } from '../cli-error.ts';
+import { exitCodes } from '../exit-code.ts';
+
+/** How long no socket may answer before the directory counts as unused. The next host listens within half a second. */
+const gapTries = 40;
+const retryPauseMs = 50;
+
+/** The host of a shared directory. One of release 0.7.0 tells only its process id. */
+export type HostReport = {
+  readonly pid: number;
+  readonly release: string | null;
+  /** How many processes share the store, the host too. */
+  readonly processes: number | null;
+};
+
+/** Waits through a takeover until a host listens. It creates nothing. Rejects with a `CliError` that says why there is none. */
+export async function awaitHost(dataDir: string, signal: AbortSignal | undefined): Promise<void> {
+  (await connectToHost(dataDir, signal)).destroy();
+}
+
+async function connectToHost(dataDir: string, signal: AbortSignal | undefined): Promise<Socket> {
+  for (let tries = 1; ; tries += 1) {
+    const call = await callHost(dataDir);
+    if (call.kind === 'connected') return call.socket;
+    const isFinal = codeOf(call.error) === 'EACCES' || !existsSync(`${dataDir}/lock`);
+    if (isFinal || tries === gapTries || signal?.aborted === true) {
+      const details = { cause: call.error, exitCode: exitCodes.unavailable.code };
+      if (call.kind === 'queue-full') throw await silence(dataDir);
+      if (call.kind !== 'nobody') throw new CliError(messageOf(call.error), details);
+      const { problem, hint } = await explainNoHost(dataDir, call.error);
+      throw new CliError(problem, { ...details, hint });
+    }
+    await sleep(retryPauseMs);
+  }
+}
+
+/** Asks the host who it is, once its member is open. Rejects with a `CliError` if that takes longer than `timeoutMs`. */
+export async function describeHost(
+  dataDir: string,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+): Promise<HostReport> {
+  const done = new AbortController();
+  const ended = AbortSignal.any([
+    done.signal,
+    AbortSignal.timeout(timeoutMs),
+    ...(signal === undefined ? [] : [signal]),
+  ]);
+  const states: HostState[] = [];
+  const heard = (state: HostState | null): void => {
+    if (state?.isOpen === true && states.push(state) > 0) done.abort();
+  };
+  while (!ended.aborted) {
+    if (!(await followHost(await connectToHost(dataDir, ended), { heard, ticked: () => undefined }, ended)))
+      await sleep(retryPauseMs);
+  }
+  const [state] = states;
+  if (state === undefined) throw await silence(dataDir);
+  // The host has counted this command too.
+  return {
+    pid: state.pid,
+    release: state.release ?? null,
+    processes: state.processes === undefined ? null : state.processes - 1,
+  };
+}
+
+export function hostText({ pid, release, processes }: HostReport): string {
+  if (release === null || processes === null) return `process ${pid}, release 0.7.0`;
+  return `process ${pid}, release ${release}; ${processes === 1 ? 'no other process shares' : `${processes} processes share`} the store`;
+}
+
+async function silence(dataDir: string): Promise<CliError> {
+  const holder = (await lastHolderOf(dataDir)) ?? 'its process';
+  return new CliError(`the host of ${dataDir}, ${holder}, is paused, blocked or still starting`, {
+    exitCode: exitCodes.unavailable.code,
+    hint: 'Try again with a longer --timeout. Another process takes over only when that one has ended.',
+  });
+}
