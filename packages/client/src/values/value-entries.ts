@@ -30,17 +30,15 @@ export async function* decodeEntries<Input, Output>(
   }
 }
 
-/** Counts the entries that `decodeEntries` would not skip. It reads the values only if some key may be that of a lock. */
+/** Counts the entries that `decodeEntries` would not skip as locks. It decodes only those that may be a lock. */
 export async function countValues<Input, Output>(
-  read: (keysOnly: boolean) => AsyncIterable<KeyValue>,
+  entries: AsyncIterable<KeyValue>,
   prefix: string,
   codec: Pick<JsonCodec<Input, Output>, 'decode'>,
-  keysOnly = true,
 ): Promise<number> {
   let count = 0;
-  for await (const entry of read(keysOnly)) {
+  for await (const entry of entries) {
     const mayBeLock = entry.lease !== 0n && isLockAmongValues(entry, nameAfter(prefix, entry.key));
-    if (mayBeLock && keysOnly) return countValues(read, prefix, codec, false);
     if (!mayBeLock || (await codec.decode(entry)).error === null) count += 1;
   }
   return count;

@@ -165,21 +165,9 @@ function checkBackup(members: readonly ExaminedMember[]): readonly Finding[] {
   const answering = members.flatMap(({ name, status, diagnosis }) =>
     diagnosis === null ? [] : { name, isLeader: status?.isLeader === true, backup: diagnosis.backup ?? null },
   );
-  const check = new Check('backup');
-  const findings = backupFindings(answering).map(({ level, text, advice }) =>
-    check.found(level, text, advice),
+  return backupFindings(answering).map(({ level, text, advice }) =>
+    new Check('backup').found(level, text, advice),
   );
-  const diagnoses = members.flatMap(({ diagnosis }) => diagnosis ?? []);
-  const hasConcern = diagnoses.some(({ concerns = [] }) => concerns.some((each) => each.check === 'backup'));
-  if (findings.length > 0 || hasConcern) return findings;
-  if (diagnoses.length === 0) return [check.ok('unknown, because no member has reported on it')];
-  const settings = diagnoses.flatMap((each) => each.settings ?? []);
-  const folder = settings.find(({ name, argument }) => name === 'backup-dir' && argument !== '')?.argument;
-  return [
-    check.ok(
-      folder === undefined ? 'none is configured' : `snapshots in ${folder}, and no continuous backup`,
-    ),
-  ];
 }
 
 function checkAlarms(
