@@ -51,7 +51,8 @@ describe('--data-dir', { skip: process.platform === 'win32' && 'needs signals' }
 
     const [port] = await freePorts(1);
     await using proxy = new RunningCommand(process.execPath, [
-      ...consoleLine.with(-1, processes.dataDir),
+      ...consoleLine.slice(0, -1),
+      processes.dataDir,
       '--port',
       String(port),
     ]);

@@ -12,6 +12,7 @@ import { Check, doctorLimits, type ExaminedMember, type Finding } from '../docto
 import { formatFindings } from '../doctor/format-findings.ts';
 import { findTwoTimelines } from '../doctor/history-id-check.ts';
 import { checkMember } from '../doctor/member-checks.ts';
+import { showMissingBackup } from '../doctor/missing-backup.ts';
 import { ServiceProbe } from '../doctor/service.ts';
 import { tellsOfSecret } from '../doctor/silence-advice.ts';
 import { findStale } from '../doctor/stale-check.ts';
@@ -65,11 +66,14 @@ export function addDoctor(program: Command, cli: Invocation): void {
       members.find(({ member }) => member.id === id)?.name ?? formatId(id);
     const answering = members.flatMap(({ endpoint, status }) => (status === null ? [] : (endpoint ?? [])));
     const version = await readClusterVersion(answering, open, call);
-    return report([
+    const ofCluster = [
       ...checkCluster(members, alarms, largest, others, hasSecret),
       ...checkClusterVersion(version),
-      ...members.flatMap((member) => checkMember(member, nameOf, committed, { members, hasSecret })),
-    ]);
+    ];
+    const ofMembers = members.flatMap((member) =>
+      checkMember(member, nameOf, committed, { members, hasSecret }),
+    );
+    return report([...ofCluster, ...showMissingBackup(members, [...ofCluster, ...ofMembers]), ...ofMembers]);
   });
 }
 

@@ -53,7 +53,7 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'server/src/fronts/http/http-server.ts': [recurs],
   'server/src/fronts/memcached/connection.ts': [recurs],
   'server/src/lifecycle/announce.ts': ['tls'],
-  'server/src/lifecycle/backup/new-history-warning.ts': [event],
+  'server/src/lifecycle/backup/new-history-warning.ts': [event, event],
   'server/src/lifecycle/change-engine.ts': [event],
   'server/src/lifecycle/joining/replace-member.ts': [down, event],
   'server/src/lifecycle/joining/replacement-request.ts': [event],
