@@ -140,6 +140,11 @@ describe('--data-dir', { skip: process.platform === 'win32' && 'needs signals' }
       (await run(['status', '--json', '--data-dir', dataDir, ...patient])).stdout,
     );
     assert.deepEqual([host.pid, host.processes, members[0].role], [second.pid, 1, 'leader']);
+    const shell = await run(['shell', '--data-dir', dataDir, ...patient], { stdin: 'status\n' });
+    assert.match(shell.stdout, new RegExp(`^host: process ${second.pid},`, 'm'));
+    second.signal('SIGSTOP');
+    const { stderr } = await run(['get', 'key', '--data-dir', dataDir, '--timeout', '500ms']);
+    assert.match(stderr, new RegExp(`process ${second.pid}, is paused, blocked or still starting`));
   });
 
   test('doctor fails while a backup is asked for but not running, and remembers that a host had one', async () => {

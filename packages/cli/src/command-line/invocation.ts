@@ -28,6 +28,11 @@ export class Invocation {
     );
   }
 
+  /** The options with which a request connects. In the shell, they include those of the shell. */
+  withDefaults(options: ConnectionOptions): ConnectionOptions {
+    return this.#clients.withDefaults?.(options) ?? options;
+  }
+
   /** Opens another client, for example to a single member. The caller closes it. */
   open(options: ConnectionOptions): Promise<QuorateClient> {
     return this.#clients.open(options, this.context);

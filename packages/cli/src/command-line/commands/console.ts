@@ -10,9 +10,13 @@ import { ConsoleProxy } from '../console/console-proxy.ts';
 import { Interruption } from '../interruption.ts';
 import type { Invocation, JsonOption } from '../invocation.ts';
 
-type ConsoleOptions = JsonOption & { readonly dataDir?: string; readonly port?: string };
+type ConsoleOptions = JsonOption & {
+  readonly dataDir?: string;
+  readonly port?: string;
+  readonly timeout?: string;
+};
 
-const hostTimeoutMs = 10_000;
+const probeTimeoutMs = 10_000;
 
 const description = `Serves the console of a running shared store on a loopback port, until Ctrl-C.
 
@@ -26,6 +30,7 @@ export function addConsole(program: Command, cli: Invocation): void {
     .description(description)
     .option('--data-dir <dir>', dataDirHelp)
     .option('--port <number>', 'listen at this port of 127.0.0.1 (default: a free one)')
+    .option('--timeout <duration>', 'give up if no host answers within this time (default: 5s)')
     .option('--json', 'print JSON')
     .action(async (options: ConsoleOptions) => serveConsole(options, cli));
 }
@@ -40,10 +45,10 @@ async function serveConsole(options: ConsoleOptions, cli: Invocation): Promise<v
   if (!/^\d+$/.test(port) || Number(port) > 65_535)
     throw usageError(`--port must be a number up to 65535, not "${port}"`);
   const dataDir = resolve(cli.context.directory, given);
-  const { pid } = await describeHost(dataDir, hostTimeoutMs, cli.context.signal);
+  const { pid } = await describeHost(dataDir, options.timeout, cli.context.signal);
   // If the host ends just now, the page will say what is wrong.
   const [probe] = await Promise.allSettled([
-    readFromMember(dataDir, '/console/member.json', AbortSignal.timeout(hostTimeoutMs)),
+    readFromMember(dataDir, '/console/member.json', AbortSignal.timeout(probeTimeoutMs)),
   ]);
   if (probe.status === 'fulfilled' && probe.value.status === 404)
     throw new CliError(`the host, process ${pid}, has turned the console off`, {

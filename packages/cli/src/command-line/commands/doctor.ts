@@ -37,7 +37,7 @@ export function addDoctor(program: Command, cli: Invocation): void {
     const { context } = cli;
     const call = { timeoutMs: parseDuration('--timeout', options.timeout ?? '5s'), signal: context.signal };
     const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
-    const host = await hostOf(options, context, call.timeoutMs);
+    const host = await hostOf(cli.withDefaults(options), context);
     const survey = new Survey(cli, options, call);
     const { members, others, committed } = await examine(survey, new ServiceProbe(cli, options, call), call);
     const report = async (found: readonly Finding[]): Promise<void> => {
@@ -73,7 +73,11 @@ export function addDoctor(program: Command, cli: Invocation): void {
     const ofMembers = members.flatMap((member) =>
       checkMember(member, nameOf, committed, { members, hasSecret }),
     );
-    return report([...ofCluster, ...showMissingBackup(members, [...ofCluster, ...ofMembers]), ...ofMembers]);
+    return report([
+      ...ofCluster,
+      ...showMissingBackup(members, [...ofCluster, ...ofMembers], host?.release === null),
+      ...ofMembers,
+    ]);
   });
 }
 

@@ -51,7 +51,7 @@ export function addStatus(program: Command, cli: Invocation): void {
       timeoutMs: parseDuration('--timeout', options.timeout ?? '3s'),
       signal: cli.context.signal,
     };
-    const host = await hostOf(options, cli.context, parseDuration('--timeout', options.timeout ?? '5s'));
+    const host = await hostOf(cli.withDefaults(options), cli.context);
     const survey = new Survey(cli, options, call);
     const { members, others } = await survey.all((client, url) => client.release(url, call));
     const [identity, ...rest] = checkIdentity(members, others);

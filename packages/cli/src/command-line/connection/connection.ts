@@ -65,6 +65,8 @@ export interface ClientSource {
   ): Promise<Result>;
   /** Opens another client, for example to a single member. The caller closes it. */
   open(options: ConnectionOptions, context: Context): Promise<QuorateClient>;
+  /** Adds the defaults that `use` and `open` apply, if the source has any. */
+  withDefaults?(options: ConnectionOptions): ConnectionOptions;
 }
 
 /** Adds the options for the connection to a cluster. */
@@ -106,7 +108,7 @@ export function takeConnectionFromProgram(program: Command): void {
     const takesDataDir = command.options.some(({ description }) => description === dataDirHelp);
     // For the other commands it has another meaning, and must not be lost.
     if (program.getOptionValue('dataDir') !== undefined && !takesDataDir)
-      throw usageError(`--data-dir must come after "${command.name()}", if that command has it`);
+      throw usageError('this command does not take --data-dir before its name');
     const hasTarget = targetNames.some((name) => command.getOptionValue(name) !== undefined);
     for (const name of connectionOptionNames) {
       if (hasTarget && targetNames.includes(name)) continue;
@@ -250,7 +252,7 @@ async function openClient(
   const endpoints = endpointsOf(options, context);
   const dataDir = options.dataDir === undefined ? null : sharedDirectoryOf(options, context);
   if (dataDir !== null && options.endpoints === undefined)
-    await (await import('./directory-host.ts')).awaitHost(dataDir, context.signal);
+    await (await import('./directory-host.ts')).describeHost(dataDir, options.timeout, context.signal);
   try {
     return new QuorateClient({
       // The path of a directory may have commas. Its calls wait through a takeover, for up to their timeout.

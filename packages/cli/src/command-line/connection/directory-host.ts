@@ -8,6 +8,7 @@ import { explainNoHost } from '../../embedded/shared/no-host.ts';
 import type { HostState } from '../../embedded/shared/shared-state.ts';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-code.ts';
+import { parseDuration } from '../format/units.ts';
 
 /** How long no socket may answer before the directory counts as unused. The next host listens within half a second. */
 const gapTries = 40;
@@ -21,17 +22,12 @@ export type HostReport = {
   readonly processes: number | null;
 };
 
-/** Waits through a takeover until a host listens. It creates nothing. Rejects with a `CliError` that says why there is none. */
-export async function awaitHost(dataDir: string, signal: AbortSignal | undefined): Promise<void> {
-  (await connectToHost(dataDir, signal)).destroy();
-}
-
-async function connectToHost(dataDir: string, signal: AbortSignal | undefined): Promise<Socket> {
+async function connectToHost(dataDir: string, triesMax: number, signal: AbortSignal): Promise<Socket> {
   for (let tries = 1; ; tries += 1) {
     const call = await callHost(dataDir);
     if (call.kind === 'connected') return call.socket;
     const isFinal = codeOf(call.error) === 'EACCES' || !existsSync(`${dataDir}/lock`);
-    if (isFinal || tries === gapTries || signal?.aborted === true) {
+    if (isFinal || tries === triesMax || signal.aborted) {
       const details = { cause: call.error, exitCode: exitCodes.unavailable.code };
       if (call.kind === 'queue-full') throw await silence(dataDir);
       if (call.kind !== 'nobody') throw new CliError(messageOf(call.error), details);
@@ -42,12 +38,17 @@ async function connectToHost(dataDir: string, signal: AbortSignal | undefined): 
   }
 }
 
-/** Asks the host who it is, once its member is open. Rejects with a `CliError` if that takes longer than `timeoutMs`. */
+/**
+ * Waits through a takeover until the member is open, and asks the host who it is. It creates nothing. `timeout` is the option of
+ * that name; if it is given, the wait also outlasts a time without any host. Rejects with a `CliError` that says why there is none.
+ */
 export async function describeHost(
   dataDir: string,
-  timeoutMs: number,
+  timeout: string | undefined,
   signal: AbortSignal | undefined,
 ): Promise<HostReport> {
+  const timeoutMs = Math.ceil(parseDuration('--timeout', timeout ?? '5s'));
+  const triesMax = timeout === undefined ? gapTries : Infinity;
   const done = new AbortController();
   const ended = AbortSignal.any([
     done.signal,
@@ -59,7 +60,13 @@ export async function describeHost(
     if (state?.isOpen === true && states.push(state) > 0) done.abort();
   };
   while (!ended.aborted) {
-    if (!(await followHost(await connectToHost(dataDir, ended), { heard, ticked: () => undefined }, ended)))
+    if (
+      !(await followHost(
+        await connectToHost(dataDir, triesMax, ended),
+        { heard, ticked: () => undefined },
+        ended,
+      ))
+    )
       await sleep(retryPauseMs);
   }
   const [state] = states;

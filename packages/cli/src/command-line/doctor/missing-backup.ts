@@ -4,6 +4,7 @@ import { Check, type ExaminedMember, type Finding } from './examination.ts';
 export function showMissingBackup(
   members: readonly ExaminedMember[],
   findings: readonly Finding[],
+  hasOldHost: boolean,
 ): readonly Finding[] {
   if (findings.some(({ check }) => check === 'backup')) return [];
   const check = new Check('backup');
@@ -11,9 +12,12 @@ export function showMissingBackup(
   if (diagnoses.length === 0) return [check.ok('unknown, because no member has reported on it')];
   const settings = diagnoses.flatMap((each) => each.settings ?? []);
   const folder = settings.find(({ name, argument }) => name === 'backup-dir' && argument !== '')?.argument;
-  return [
-    check.ok(
-      folder === undefined ? 'none is configured' : `snapshots in ${folder}, and no continuous backup`,
-    ),
+  const text =
+    folder === undefined ? 'none is configured' : `snapshots in ${folder}, and no continuous backup`;
+  const unasked = members.flatMap(({ name, diagnosis }) => (diagnosis === null ? name : []));
+  const doubts = [
+    ...(unasked.length === 0 ? [] : [`${unasked.join(', ')} could not be asked`]),
+    ...(hasOldHost ? ['a host of release 0.7.0 does not know what its other processes ask for'] : []),
   ];
+  return [check.ok(doubts.length === 0 ? text : `${text}, but ${doubts.join(', and ')}`)];
 }

@@ -26,20 +26,20 @@ export class ShellClients implements ClientSource, AsyncDisposable {
     context: Context,
     work: (client: QuorateClient) => Promise<Result>,
   ): Promise<Result> {
-    const key = keyOf(this.#withDefaults(given));
+    const key = keyOf(this.withDefaults(given));
     if (this.#kept?.key !== key) {
       await this.#kept?.client.close();
       this.#kept = null;
       this.#kept = { key, client: await this.open(given, context) };
     }
-    return explainingDenial(work(this.#kept.client), this.#withDefaults(given), context);
+    return explainingDenial(work(this.#kept.client), this.withDefaults(given), context);
   }
 
   open(given: ConnectionOptions, context: Context): Promise<QuorateClient> {
-    return this.#source.open(this.#withDefaults(given), context);
+    return this.#source.open(this.withDefaults(given), context);
   }
 
-  #withDefaults(given: ConnectionOptions): ConnectionOptions {
+  withDefaults(given: ConnectionOptions): ConnectionOptions {
     const { endpoints: _, ...others } = this.#defaults;
     return { ...(given.dataDir === undefined ? this.#defaults : others), ...given };
   }
