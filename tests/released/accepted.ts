@@ -501,10 +501,24 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     releases: ['0.6.0'],
     file: 'test-cluster/held.test.ts',
     kind: 'no-promise',
-    reason: 'The test lists all methods of a typed view, which has gained `ttl` and `expire`.',
+    reason: 'The test lists all methods of a typed view, which has gained `ttl`, `expire` and `count`.',
     tests: {
       'every method that writes keys is the same with `held` while that lasts, and is refused afterwards': [
-        { replace: 'viewWrites, otherViewMethods]', with: "viewWrites, otherViewMethods + ' ttl expire']" },
+        {
+          replace: 'viewWrites, otherViewMethods]',
+          with: "viewWrites, otherViewMethods + ' ttl expire count']",
+        },
+      ],
+    },
+  },
+  {
+    releases: ['0.7.0'],
+    file: 'test-cluster/held.test.ts',
+    kind: 'no-promise',
+    reason: 'The test lists all methods of a typed view, which has gained `count`.',
+    tests: {
+      'every method that writes keys is the same with `held` while that lasts, and is refused afterwards': [
+        { replace: 'viewWrites, otherViewMethods]', with: "viewWrites, otherViewMethods + ' count']" },
       ],
     },
   },

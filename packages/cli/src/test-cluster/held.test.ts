@@ -96,7 +96,7 @@ const otherClientMethods = `
   grantLease createLease renewLease revokeLease leaseStatus leases lock tryLock campaign lead leader observe register schedule
   members addMember removeMember updateMember promoteMember moveLeader status diagnose release health alarms clearAlarm
   clusterVersion raiseClusterVersion hashKv revisionTimes snapshot`;
-const otherViewMethods = 'get getEntry getMany ttl in list watch live liveMap';
+const otherViewMethods = 'count get getEntry getMany ttl in list watch live liveMap';
 
 function methodsOf(owner: object): string[] {
   return Object.entries(Object.getOwnPropertyDescriptors(Object.getPrototypeOf(owner)))
