@@ -59,6 +59,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
   #accept: ((socket: Socket) => void) | null = null;
   #running: RunningMember | null = null;
   #isReady = false;
+  #recording: Promise<void> = Promise.resolve();
   #hasLock = true;
   #stop: HostEvent | null = null;
   /** The failure that the other processes are told of. */
@@ -93,6 +94,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
         await rm(handoverSocketOf(dataDir), { force: true });
     });
     host.#heartbeat = setInterval(() => host.#publish(), heartbeatMs);
+    parts.defer(async () => host.#recording);
     const started = host.#start();
     parts.defer(async () => started.then(async () => host.#running?.close()));
     return host;
@@ -200,10 +202,15 @@ export class SharedHost implements DirectoryHost, GuestObserver {
     void failed.then((failure) => this.#fail(failure));
     void ready.then(() => {
       this.#isReady = this.#stop === null && !signal.aborted;
+      // A member that waits for others has no folder `state` yet.
+      if (this.#isReady) this.#recording = this.#recordBackup();
       this.#publish();
     });
     this.#publish();
-    await recordBackup(configuration).catch((error: unknown) =>
+  }
+
+  async #recordBackup(): Promise<void> {
+    await recordBackup(this.#process.configuration).catch((error: unknown) =>
       warnOnce(`doctor will not know that this store had a backup: ${messageOf(error)}`, 'QUORATE_SHARED'),
     );
   }
