@@ -26,6 +26,8 @@ export async function bundlePackage(directory = dist): Promise<readonly string[]
   const inlined = new Set<string>();
   const { output } = await build({
     ...sourceOptions,
+    // Otherwise a comment with its path would precede each module. The table of sources has those paths.
+    experimental: { attachDebugInfo: 'none' },
     input: {
       main: 'packages/cli/src/main.ts',
       'member-thread': 'packages/cli/src/embedded/shared/thread/member-thread.ts',
