@@ -13,7 +13,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   kv: ['protocol'],
   backup: ['storage', 'kv'],
   replica: ['backup'],
-  api: ['replica'],
+  api: ['replica', 'grpc'],
   server: ['api', 'grpc', 'certificates', 'console'],
   simulator: ['api', 'client'],
   client: ['protocol', 'grpc'],

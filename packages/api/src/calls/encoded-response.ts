@@ -1,3 +1,4 @@
+import { joinParts } from '@quorate/grpc/internal/parts';
 import { BinaryWriter, ResponseHeader } from '@quorate/protocol';
 
 /** The header is field 1 of every response. */
@@ -21,20 +22,7 @@ export class EncodedResponse {
 
   /** The encoded response in memory of its own. */
   join(): Uint8Array {
-    const parts = this.parts();
     // No Buffer, because an embedded client passes views of it on as keys and values.
-    const joined = new Uint8Array(Buffer.allocUnsafeSlow(lengthOf(parts)).buffer);
-    let at = 0;
-    for (const part of parts) {
-      joined.set(part, at);
-      at += part.length;
-    }
-    return joined;
+    return new Uint8Array(joinParts(this.parts()).buffer);
   }
-}
-
-export function lengthOf(parts: readonly Uint8Array[]): number {
-  let bytes = 0;
-  for (const part of parts) bytes += part.length;
-  return bytes;
 }

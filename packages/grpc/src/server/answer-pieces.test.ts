@@ -4,7 +4,8 @@ import fc from 'fast-check';
 import { frameType, settingId } from '../http2/protocol.ts';
 import { frameMessage } from '../testing/frame-message.ts';
 import { RawClient } from '../testing/raw-client.ts';
-import { lengthOf, piecesOf } from './answer-pieces.ts';
+import { lengthOf } from '../parts.ts';
+import { piecesOf } from './answer-pieces.ts';
 
 const bufferBytes = 64 * 1024;
 const memoryBytes = 1024 * 1024;

@@ -1,5 +1,6 @@
 import { messageHeadBytes, writeMessageHead } from '../http2/frame-writer.ts';
 import { payloadMaxBytes } from '../http2/protocol.ts';
+import { joinParts } from '../parts.ts';
 
 /** A message with its head, and the size of the buffers that its pieces keep alive. */
 export type AnswerPieces = { readonly pieces: readonly Uint8Array[]; readonly pinnedBytes: number };
@@ -27,21 +28,4 @@ export function piecesOf(parts: readonly Uint8Array[], bytes: number): AnswerPie
   let pinnedBytes = 0;
   for (const piece of pieces) pinnedBytes += piece.buffer.byteLength;
   return { pieces, pinnedBytes };
-}
-
-/** Unlike `Buffer.concat`, this never returns a view of a larger buffer. */
-export function joinParts(parts: readonly Uint8Array[]): Uint8Array {
-  const joined = Buffer.allocUnsafeSlow(lengthOf(parts));
-  let at = 0;
-  for (const part of parts) {
-    joined.set(part, at);
-    at += part.length;
-  }
-  return joined;
-}
-
-export function lengthOf(parts: readonly Uint8Array[]): number {
-  let bytes = 0;
-  for (const part of parts) bytes += part.length;
-  return bytes;
 }
