@@ -7,11 +7,11 @@ import { LocalConnection } from './local-client.ts';
 import { type MemberSource, toHandle } from './member-handle.ts';
 import type { OpenMemberOptions } from './member-options.ts';
 import { withClientTls } from './member-secret.ts';
-import type { MemberStart } from './member-start.ts';
+import type { StartingServer } from './starting-server.ts';
 
 /** Gives a member that runs in this thread its client. If it rejects, the caller must close the member. */
 export async function openLocalHandle(
-  start: MemberStart,
+  start: StartingServer,
   source: Omit<MemberSource, 'connect'>,
   options: OpenMemberOptions,
   configuration: ServerConfiguration,

@@ -7,7 +7,7 @@ import type { EmbeddedMember } from './embedded-member.ts';
 import type { MemberSource } from './member-handle.ts';
 import { memberLogger } from './member-logger.ts';
 import type { OpenMemberOptions } from './member-options.ts';
-import { MemberStart } from './member-start.ts';
+import { StartingServer } from './starting-server.ts';
 import { findTrouble, stopped, type Trouble } from './member-trouble.ts';
 import { OptionWords } from './option-words.ts';
 
@@ -55,7 +55,7 @@ async function startConfigured(
   const { settings = {}, signal } = options;
   const handles = directoryHost === undefined || needsOwnClient(options) ? await importLocalHandle() : null;
   const words = new OptionWords(settings, configuration.initialAdvertisePeerUrls[0]);
-  const start = new MemberStart(configuration, {
+  const start = new StartingServer(configuration, {
     logger: memberLogger(options, configuration, words),
     version: readVersion(),
     isEmbedded: true,
@@ -76,7 +76,7 @@ async function startConfigured(
 }
 
 function sourceOf(
-  start: MemberStart,
+  start: StartingServer,
   configuration: ServerConfiguration,
   words: OptionWords,
 ): Omit<MemberSource, 'connect'> {

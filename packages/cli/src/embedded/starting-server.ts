@@ -10,7 +10,7 @@ const waitingHint =
  * A server from the beginning of its start. With a cluster secret a start can wait for other members, which the program may
  * open only afterwards, so `openMember` resolves meanwhile.
  */
-export class MemberStart {
+export class StartingServer {
   /** Null until the start is complete. */
   server: RunningServer | null = null;
   readonly ready: Promise<void>;
