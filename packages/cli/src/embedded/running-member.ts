@@ -7,9 +7,9 @@ import type { EmbeddedMember } from './embedded-member.ts';
 import type { MemberSource } from './member-handle.ts';
 import { memberLogger } from './member-logger.ts';
 import type { OpenMemberOptions } from './member-options.ts';
-import { StartingServer } from './starting-server.ts';
 import { findTrouble, stopped, type Trouble } from './member-trouble.ts';
 import { OptionWords } from './option-words.ts';
+import { StartingServer } from './starting-server.ts';
 
 /** A member that runs in this process. */
 export type RunningMember = Omit<MemberSource, 'connect'> & {
