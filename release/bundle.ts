@@ -18,6 +18,19 @@ const hiddenLmdb: Plugin = {
 };
 
 /**
+ * The bundler puts a comment with its path before each module. Those of libraries stay, so that a reader can check the bill of
+ * materials. Quorate's own paths are in the table of sources, whose line numbers need the emptied lines.
+ */
+const withoutOwnPaths: Plugin = {
+  name: 'without-own-paths',
+  generateBundle(_options, bundle) {
+    for (const file of Object.values(bundle)) {
+      if (file.type === 'chunk') file.code = file.code.replace(/^\/\/ packages\/\w+\/src\/\S+$/gm, '');
+    }
+  },
+};
+
+/**
  * Writes the command and the library to a directory, with all packages that they need. They share their chunks, and each loads
  * only what it uses. Returns the files that are contained, also those in the scripts of threads and pages.
  */
@@ -26,8 +39,6 @@ export async function bundlePackage(directory = dist): Promise<readonly string[]
   const inlined = new Set<string>();
   const { output } = await build({
     ...sourceOptions,
-    // Otherwise a comment with its path would precede each module. The table of sources has those paths.
-    experimental: { attachDebugInfo: 'none' },
     input: {
       main: 'packages/cli/src/main.ts',
       'member-thread': 'packages/cli/src/embedded/shared/thread/member-thread.ts',
@@ -41,6 +52,7 @@ export async function bundlePackage(directory = dist): Promise<readonly string[]
       firstUse,
       builtinsFromProcess('require-call'),
       sourceTable,
+      withoutOwnPaths,
       oneByteText,
     ],
     output: {
