@@ -45,7 +45,7 @@ const page = await browser.visit(follower.endpoint);
 console.log(`The cluster works for ${seconds} seconds.`);
 const partMs = (Number(seconds) * 1_000) / 3;
 await sleep(2 * partMs);
-// The picture of the page Cluster shows the three steps of a failover.
+// The plots of the page Cluster show a failover.
 const failover = page.getByRole('list', { name: 'Failover' });
 await leader.kill();
 await failover.getByText('took over within').waitFor();
@@ -53,6 +53,17 @@ await cluster.startAll();
 await failover.getByText(`${leader.name} is back`).waitFor();
 await sleep(partMs);
 console.log(`It has had ${life.requests} requests.`);
+// A reload removes the failover's steps. Their time is an upper bound from one report a second, which readers would take for a measurement.
+await page.reload();
+await page.getByRole('row').nth(1).waitFor();
+// The pictures show an example path in place of the temporary folder.
+await page.evaluate(`new MutationObserver(() => {
+  const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+  for (let text; (text = texts.nextNode()); ) {
+    const shown = text.data.replaceAll(${JSON.stringify(folder)}, '/var/backups/quorate');
+    if (shown !== text.data) text.data = shown;
+  }
+}).observe(document.body, { subtree: true, childList: true, characterData: true })`);
 
 const links = await page.getByRole('navigation', { name: 'Pages' }).getByRole('link').all();
 mkdirSync(directory, { recursive: true });

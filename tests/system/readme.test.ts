@@ -5,11 +5,10 @@ import { stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { openMember, QuorateClient } from 'quorate';
+import { openMember } from 'quorate';
 import { freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
 import { checkTwoCounters, withLongTimeout } from './harness/shared-counter.ts';
-import { runSnippet } from './harness/snippet.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 const parent = join(import.meta.dirname, '../../node_modules/.cache');
@@ -40,14 +39,11 @@ test('two processes of the example in the README share a counter, and one surviv
 test("the README's typed transaction moves the money once, and the schema refuses an overdraft", async () => {
   const example = new Guide('README.md').block('accounts.in(tx)');
   await using directory = await TemporaryDirectory.create();
-  await using member = await openMember({
-    dataDir: directory.path,
-    listenClientUrls: ['http://127.0.0.1:0'],
-  });
-  await using client = new QuorateClient({ endpoints: member.clientUrls, timeoutMs: 300_000 });
-  await runSnippet(example, { client });
-  await assert.rejects(runSnippet(example, { client }), { code: 'invalid-value' });
-  const accounts = await client.values('accounts/').getMany(['ada', 'grace']);
+  const program = example.replace("'bank-data'", JSON.stringify(directory.path));
+  await run(program);
+  await assert.rejects(run(program), /code: 'invalid-value'/);
+  await using member = await openMember({ dataDir: directory.path });
+  const accounts = await member.client.values('accounts/').getMany(['ada', 'grace'], { timeoutMs: 300_000 });
   assert.deepEqual(accounts, [{ balance: 40 }, { balance: 60 }]);
 });
 

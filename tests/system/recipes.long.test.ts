@@ -71,6 +71,7 @@ test('the recipes work with the real frameworks', async () => {
   for (const [name, text] of Object.entries({ member, sessions, limits, hono, channels, main }))
     await writeFile(join(directory.path, `${name}.mjs`), text);
   const args = ['--conditions=quorate-source', 'main.mjs'];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: directory.path });
+  const env = { ...process.env, DATA_DIR: join(directory.path, 'data') };
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: directory.path, env });
   assert.equal(stdout, '{ table: 7 }\n');
 });
