@@ -3,7 +3,7 @@ import type { MemberId } from './identifiers.ts';
 /** The name and the addresses of a member. Raft only stores them. */
 export type MemberAddress = {
   readonly id: MemberId;
-  /** Empty until a member that was added has started and told its name. */
+  /** Empty until the newly added member has started and announced its name. */
   readonly name: string;
   /** Base URLs such as `http://127.0.0.1:2380`; at least one. */
   readonly peerUrls: readonly string[];

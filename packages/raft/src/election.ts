@@ -14,8 +14,8 @@ import { emit, send, sendAfterPersist, type Step } from './step.ts';
 const campaignStaggerTicks = 2;
 
 /**
- * How a campaign begins. `pre-vote` first asks whether the member could win. `election` enters a new term at once. So
- * does `transfer`, on the invitation of the leader, and it tells the voters so.
+ * How a campaign begins. `pre-vote` first asks whether the member could win. `election` enters a new term at once.
+ * `transfer` is an election at the leader's invitation, and its vote requests say so.
  */
 type CampaignKind = 'pre-vote' | 'election' | 'transfer';
 
@@ -53,9 +53,9 @@ export function ordinaryCampaign(step: Step): CampaignKind {
 }
 
 /**
- * The leader's host closed the connection, so the leader's process has ended. All voters see that at the same moment.
- * They campaign in the order of their ids, because they would split the vote otherwise. If the leader lives after all,
- * a pre-vote does no harm. A promise that the leader's lease depends on still holds.
+ * The leader's host closed the connection, so the leader's process has ended. All voters see that at the same moment,
+ * so they campaign in the order of their ids to avoid a split vote. If the leader is alive after all, a pre-vote does
+ * no harm. A member that is bound by a lease promise ignores the event.
  */
 export function handleLeaderClosed(step: Step, leader: MemberId): void {
   const { state } = step;
@@ -69,10 +69,10 @@ export function handleLeaderClosed(step: Step, leader: MemberId): void {
 }
 
 /**
- * The caller takes the leader for silent. This member goes on as if the shortest election timeout had passed: it grants
- * pre-votes, and asks for them in its turn, from the next tick on, when the others have noticed the silence too. A false
- * alarm of a minority ends with the pre-vote (dissertation, section 9.6). A promise that the leader's lease depends on
- * still holds.
+ * The caller suspects that the leader has failed. This member acts as if the shortest election timeout had passed, so
+ * it grants pre-votes. It asks for pre-votes in its turn, from the next tick on, so that the other voters have time to
+ * notice the silence too. If only a minority suspects the leader, the pre-vote fails (dissertation, section 9.6). A
+ * member that is bound by a lease promise ignores the event.
  */
 export function handleLeaderSilent(step: Step): void {
   const { state, options } = step;
@@ -89,8 +89,9 @@ export function handleLeaderSilent(step: Step): void {
 }
 
 /**
- * A connection to a peer has opened. If no leader is known, this peer may complete a majority, so a cluster that starts
- * does not wait for an election timeout. In a running cluster the member hears the leader soon.
+ * A connection to a peer has opened. If no leader is known, this peer may complete a majority, so this member campaigns
+ * early. A starting cluster then need not wait for an election timeout. If the cluster already has a leader, this
+ * member soon hears from it.
  */
 export function handlePeerConnected(step: Step): void {
   const { state } = step;
@@ -100,7 +101,7 @@ export function handlePeerConnected(step: Step): void {
   }
 }
 
-/** Asks for pre-votes when it is this member's turn: the first of `voters` at once, each next one later. */
+/** Asks for pre-votes in this member's turn: the first of `voters` asks at once, the rest at staggered ticks. */
 function campaignInTurn(step: Step, voters: readonly MemberId[], reason: string): void {
   const { state, options } = step;
   const { election } = state;
@@ -124,7 +125,7 @@ export function hearsLeader(step: Step): boolean {
   return leaderOf(state) !== null && state.election.elapsedTicks < options.electionTimeoutTicks;
 }
 
-/** Answers whether this member would vote for the sender, which promises nothing and needs no disk write. */
+/** Answers whether this member would vote for the sender. The answer is not binding, so it needs no disk write. */
 export function handlePreVoteRequest(step: Step, message: PreVoteRequest): void {
   const { state } = step;
   const granted =
@@ -161,8 +162,8 @@ export function handlePreVoteResponse(step: Step, message: PreVoteResponse): voi
 
 /**
  * A member votes once a term, for the first candidate whose log is at least as up-to-date as its own (Raft, sections
- * 5.2 and 5.4.1). A promise to a leader holds in every term, because any message can carry this member into the
- * candidate's term.
+ * 5.2 and 5.4.1). A lease promise stays binding when the term changes, because any message can carry this member into
+ * the candidate's term.
  */
 export function handleVoteRequest(step: Step, message: VoteRequest): void {
   const { state } = step;
@@ -206,11 +207,12 @@ export function countOwnVote(step: Step): void {
 
 function askForPreVotes(step: Step, reason: string): void {
   const { state } = step;
-  // The wait for a leader's next message was no pause between two requests.
+  // The previous pause between pre-vote rounds. Time spent waiting for a known leader does not count as a pause.
   const waitedTicks = leaderOf(state) === null ? state.election.timeoutTicks : 0;
   becomePreCandidate(step, reason);
-  // A member may ask before the others know that the leader is gone, and may have the only log that can win. So it asks again
-  // soon, then after longer and longer pauses. Only an election needs the long timeout, because it disturbs the others.
+  // This member may ask before the other voters know that the leader is gone, and may have the only log that can win.
+  // So it retries soon, with exponential backoff. Only a real election needs the long timeout, because it disrupts the
+  // cluster.
   const againTicks = Math.max(
     2 * waitedTicks,
     votersOf(configurationOf(state)).length * campaignStaggerTicks,
@@ -271,7 +273,10 @@ function concludeElection(step: Step): void {
   }
 }
 
-/** Whether this member has not voted in `term` yet, or has voted for this candidate. */
+/**
+ * Whether this member is free to vote for `candidate` in `term`. It is free in any later term. In the current term it
+ * must have voted for this candidate already, or have cast no vote and know no leader.
+ */
 function couldVote(step: Step, term: Term, candidate: MemberId): boolean {
   const { state } = step;
   if (term !== state.term) {

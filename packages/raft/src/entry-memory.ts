@@ -1,18 +1,22 @@
 import type { Entry } from './entry.ts';
 
-/** Small entries lie one behind the other in buffers of this size, because a buffer of its own costs more than one. */
+/** Small entries are packed into buffers of this size, because a separate buffer costs more than a small entry. */
 const sharedBytes = 64 * 1024;
 const sharingMaxBytes = 4 * 1024;
 
-/** The memory of a log's entries. No other log shares it, because its entries could stay for much longer. */
+/**
+ * Holds the data of one log's entries. Logs do not share buffers, because one log could keep a buffer alive long after
+ * the other has dropped its entries.
+ */
 export class EntryMemory {
-  /** What was written here never changes, so copies of a log may use the same object. */
+  /** Bytes in this buffer are never overwritten, so copies of a log may share one `EntryMemory`. */
   #shared = new Uint8Array(0);
   #sharedEnd = 0;
 
   /**
-   * Returns the entries with data that keeps little other memory alive. What clients and members send is a part of a
-   * larger buffer, together with other messages, and all of it would stay in memory as long as the entry.
+   * Returns the entries, with their data copied if it would pin much other memory. Data from clients and peers is a
+   * view of a larger buffer that also holds other messages. That whole buffer would stay in memory as long as the
+   * entry.
    */
   own(entries: readonly Entry[]): readonly Entry[] {
     if (fillBuffers(entries)) return entries;
@@ -35,7 +39,7 @@ export class EntryMemory {
   }
 }
 
-/** Whether the entries take at least half of the buffers that they are in. That is usual under load, and saves copies. */
+/** Whether the entries fill at least half of their buffers. That is usual under load, and then no copy is needed. */
 function fillBuffers(entries: readonly Entry[]): boolean {
   let dataBytes = 0;
   let bufferBytes = 0;

@@ -37,7 +37,7 @@ export function handleHeartbeatResponse(step: Step, leader: LeaderState, message
   retryUnanswered(step, progress);
 }
 
-/** Tells the leader of an older term the newer one (Raft, section 5.1). Round 0 confirms nothing. */
+/** Tells a stale leader the current term (Raft, section 5.1). Round 0 confirms nothing. */
 export function answerStaleLeader(step: Step, leader: MemberId): void {
   answerHeartbeat(step, leader, 0);
 }

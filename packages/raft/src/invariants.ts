@@ -157,7 +157,7 @@ function checkRole(state: State): void {
 
 function checkLeader(state: State, leader: LeaderState): void {
   const { log, commit } = state;
-  // 8: a leader's term starts with a no-op.
+  // 8: a leader's term starts with a no-op or its `firstCommand`.
   const opened = leader.termStart < log.firstIndex || termAt(log, leader.termStart) === state.term;
   assert(opened, 'a leader has an entry of its own term (section 8)');
   assert(lastTerm(log) === state.term, 'a leader appends only entries of its own term (section 5.3)');

@@ -12,7 +12,7 @@ import type { Step } from './step.ts';
  * lease.
  */
 
-/** How many rounds the leader remembers. Older ones are no longer of use. */
+/** The most heartbeat rounds whose send times the leader remembers. An answer to an older round extends no lease. */
 const sentRoundsMax = 64;
 
 export function createLease(): Lease {
@@ -33,7 +33,7 @@ export function noteRoundSent(step: Step, lease: Lease, round: number): void {
 
 /**
  * Notes the promise of a peer that has answered a round for the first time. The peer may run with other settings, so
- * its answer says how long the promise lasts. The leader trusts it for at most its own election timeout.
+ * its answer says how long the promise lasts. The leader trusts the promise for at most its own election timeout.
  */
 export function notePromise(
   { options }: Step,
@@ -79,7 +79,7 @@ export function startPromise(step: Step): void {
   }
 }
 
-/** Whether this member has promised a leader to help elect no other one now. */
+/** Whether this member has promised a leader not to help elect another leader, and the promise still lasts. */
 export function isPromised(step: Step): boolean {
   const { promisedUntilMs } = step.state.election;
   return promisedUntilMs !== null && step.nowMs < promisedUntilMs;

@@ -54,7 +54,7 @@ export function removeConflict(step: Step, from: LogIndex): void {
 
 /**
  * Treats nothing after `through` as durable any more: neither entries that were written, nor entries whose write is
- * under way. Otherwise the end of an old write would make newer entries at the same indexes count as durable.
+ * under way. Otherwise the completion of an old write would make newer entries at the same indexes count as durable.
  */
 export function forgetDurability(state: State, through: LogIndex): void {
   const { persistence } = state;

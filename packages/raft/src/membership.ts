@@ -24,8 +24,8 @@ export function proposeConfiguration(step: Step, id: number, configuration: Conf
 }
 
 /**
- * Once both majorities have the joint configuration, the leader of that moment appends the new one (section 6, figure
- * 11). Called at the end of each step.
+ * Once the joint configuration is committed, the current leader appends the new configuration (section 6, figure 11).
+ * Called at the end of each step.
  */
 export function leaveJointPhase(step: Step, leader: LeaderState): void {
   const { state } = step;

@@ -6,15 +6,15 @@ import { leaderOf, type State } from './state.ts';
 
 /**
  * How far a message may be ahead of this member's term. Each election raises the term by one, so no honest member is
- * ahead so far. Somebody who sends invented terms needs years to use them all up, because the member writes each new
- * term to its disk.
+ * this far ahead. A sender of forged terms needs years to exhaust the range of terms, because this member writes each
+ * new term to its disk.
  */
 export const termLeapMax = 2 ** 24;
 
 /**
- * Returns why a message makes no sense to this member, or null if it does. A member that follows the protocol never
- * sends a message that is refused here, and a message that passes cannot break an assertion of the core. The check
- * cannot tell whether the message is true.
+ * Returns why a message is invalid in this member's state, or null if it is valid. A member that follows the protocol
+ * never sends a message that is refused here, and a message that passes cannot break an assertion of the core. The
+ * check cannot tell whether the message is true.
  */
 export function findFault(state: State, message: Message): string | null {
   if (message.term > state.term + termLeapMax) {
@@ -70,7 +70,7 @@ function isWellFormed({ voters, outgoingVoters, learners, learnersNext }: Config
   );
 }
 
-/** Whether only leaders send messages of this type, and describe their log in them. */
+/** Whether the message is one of the requests in which a leader describes its log. */
 function isLeaders({ type }: Message): boolean {
   return type === 'append-request' || type === 'heartbeat-request' || type === 'snapshot-request';
 }
@@ -96,7 +96,7 @@ function findSnapshotFault(state: State, message: SnapshotRequest): string | nul
   return findConflict(state, index, term);
 }
 
-/** Terms do not decrease or exceed the leader's, and committed entries are the same in every log. */
+/** Checks that the entries' terms neither decrease nor exceed the leader's, and that no committed entry differs. */
 function findAppendFault(state: State, message: AppendRequest): string | null {
   const { previousIndex, entries, term: leaderTerm } = message;
   if ((previousIndex === 0) !== (message.previousTerm === 0))
@@ -118,7 +118,10 @@ function findAppendFault(state: State, message: AppendRequest): string | null {
   return term > leaderTerm ? 'it holds an entry of a term that has not begun' : null;
 }
 
-/** Every leader's log holds the committed entries (section 5.4.3), and no later entry has an earlier term. */
+/**
+ * Checks the leader's entry at `index` against this member's committed entries. Every leader's log holds those (section
+ * 5.4.3), and the entries after them cannot have an earlier term.
+ */
 function findConflict({ commit, log }: State, index: LogIndex, term: number): string | null {
   const known = termAt(log, index < commit ? index : commit);
   const fits = known === null || (index <= commit ? term === known : term >= known);

@@ -42,7 +42,10 @@ export type VoteRequest = Envelope & {
   readonly type: 'vote-request';
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** The leader invited this candidate, so voters may leave it (dissertation, sections 3.10 and 4.2.3). */
+  /**
+   * The leader invited this candidate, so voters may vote although they hear the leader (dissertation, sections 3.10
+   * and 4.2.3).
+   */
   readonly leadershipTransfer: boolean;
 };
 export type VoteResponse = Envelope & { readonly type: 'vote-response'; readonly granted: boolean };
@@ -71,7 +74,10 @@ export type AppendResponse = Envelope & {
         readonly hintIndex: LogIndex;
         readonly hintTerm: Term;
       };
-  /** No client waits at the sender, so it need not learn the commit index at once. The core neither sets nor reads it. */
+  /**
+   * Set if no client is waiting at the follower, so the leader may delay sending it the new commit index. The core
+   * neither sets nor reads this field.
+   */
   readonly commitMayWait?: boolean;
 };
 
@@ -86,7 +92,7 @@ export type HeartbeatRequest = Envelope & {
 export type HeartbeatResponse = Envelope & {
   readonly type: 'heartbeat-response';
   readonly round: number;
-  /** For how long after the heartbeat the sender helps to elect no other leader; 0 without a promise. */
+  /** For how long after the heartbeat the sender promises not to help elect another leader; 0 for no promise. */
   readonly promiseMs: MonotonicMs;
 };
 
@@ -104,14 +110,17 @@ export type SnapshotResponse = Envelope & {
 export type TimeoutNow = Envelope & { readonly type: 'timeout-now' };
 
 /**
- * A follower forwards its clients' commands to the leader of `term`. The transport must not duplicate this message or the
- * refusal, because a command would be applied twice.
+ * A follower forwards its clients' commands to the leader of `term`. The transport must not duplicate this message or
+ * the refusal, because a command would be applied twice.
  */
 export type ForwardedProposals = Envelope & {
   readonly type: 'forwarded-proposals';
   readonly proposals: readonly Proposal[];
 };
-/** The receiver appended none of these proposals, so they have no effect. `term` is that of the forwarded proposals. */
+/**
+ * Refuses forwarded proposals. None of them was appended, so they have no effect. `term` is that of the forwarded
+ * proposals.
+ */
 export type ProposalsRefused = Envelope & {
   readonly type: 'proposals-refused';
   readonly ids: readonly number[];
@@ -125,7 +134,7 @@ export type ForwardedReadResponse = Envelope & {
   readonly id: number;
   readonly index: LogIndex;
 };
-/** The receiver of a forwarded read cannot answer it. The client may ask again. */
+/** Refuses a forwarded read. The client may ask again. */
 export type ForwardedReadRefused = Envelope & {
   readonly type: 'forwarded-read-refused';
   readonly id: number;

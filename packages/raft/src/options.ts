@@ -27,19 +27,24 @@ export type RaftOptions = {
   readonly applyMaxEntries: number;
   readonly applyMaxBytes: number;
   /**
-   * The most bytes of committed entries in memory. Only an eighth of this is kept when the state machine and all peers
-   * have them. The core asks for older ones with `logReads`. Default 8 MiB.
+   * The most bytes of committed entries in memory. Entries that the state machine and all peers already have are kept
+   * only up to an eighth of this limit. The core asks for evicted entries with `logReads`. Default 8 MiB.
    */
   readonly logCacheMaxBytes: number;
-  /** The most reads that wait for an index, including forwarded ones, which leave room for one other. Default 65,536. */
+  /**
+   * The most reads that wait for a read index, including forwarded reads. The leader reserves one slot for a read of
+   * its own clients. Default 65,536.
+   */
   readonly pendingReadsMax: number;
   /** Returns a random integer in [0, bound). */
   readonly random: (bound: number) => number;
 };
 
-/** An option that only Quorate's own members give. */
+/** An internal option, which only Quorate's own packages set. */
 export type TermStartOption = {
-  /** The command with which a new leader begins its term at this index, or null for a no-op. Default: always a no-op. */
+  /**
+   * The command with which a new leader begins its term at this index, or null for a no-op. Default: always a no-op.
+   */
   readonly firstCommand?: (term: Term, index: LogIndex) => Uint8Array | null;
 };
 
@@ -52,7 +57,9 @@ export function withFirstCommand<Options extends Partial<RaftOptions>>(
 
 /** The options in which the presets differ. */
 export type ReplicationOptions = {
-  /** The most entries in one AppendEntries. During a transfer of leadership, the limit is at least that of `pipelined`. */
+  /**
+   * The most entries in one AppendEntries. During a transfer of leadership, the limit is at least that of `pipelined`.
+   */
   readonly appendMaxEntries: number;
   /** The most bytes in one AppendEntries. A larger entry is sent alone. */
   readonly appendMaxBytes: number;

@@ -1,6 +1,6 @@
 import type { RaftOptions, ReplicationOptions } from './options.ts';
 
-/** `nilext` replicates like `pipelined`. The member adds one-round-trip writes. */
+/** `nilext` replicates like `pipelined`. Its one-round-trip writes are implemented outside the core. */
 export type ReplicationPresetName = 'vanilla' | 'pipelined' | 'nilext';
 
 const kib = 1024;

@@ -8,9 +8,9 @@ export type TermRun = { readonly term: Term; readonly firstIndex: LogIndex };
 /** A configuration, and the index of its entry or snapshot. An entry of kind `configuration` fits, too. */
 export type LoggedConfiguration = { readonly index: LogIndex; readonly configuration: Configuration };
 
-/** What a member finds on its disk when it starts, and how far its state machine is. */
+/** What a member finds on its disk when it starts, and the applied index of its state machine. */
 export type RestoredState = {
-  /** The last one that was written; `{ term: 0, vote: null, commit: 0 }` for a new member. */
+  /** The last hard state that was written; `{ term: 0, vote: null, commit: 0 }` for a new member. */
   readonly hardState: HardState;
   /** The newest durable snapshot of the state machine, or null. Needed when `firstIndex` is above 1. */
   readonly snapshot: SnapshotDescription | null;

@@ -63,8 +63,9 @@ export function becomeCandidate(step: Step, reason: string): void {
 }
 
 /**
- * Becomes leader and announces that by heartbeats. Its term begins with a no-op, or with the caller's `firstCommand`: without an entry of its own term it
- * could not commit the entries of earlier terms (Raft, sections 5.2, 5.4.2 and 8).
+ * Becomes leader and announces that by heartbeats. The term begins with a no-op, or with the caller's `firstCommand`:
+ * without an entry of its own term the leader could not commit the entries of earlier terms (Raft, sections 5.2, 5.4.2
+ * and 8).
  */
 export function becomeLeader(step: Step, reason: string): void {
   const { state } = step;

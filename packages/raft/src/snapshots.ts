@@ -28,7 +28,7 @@ export function handleSnapshotRequest(step: Step, message: SnapshotRequest): voi
     return;
   }
   if (state.installing === null) {
-    // If the leader offers the same snapshot again, the first transfer has failed.
+    // If the leader offers the same snapshot again, the first transfer has failed, so the caller must retry it.
     step.pending.snapshotToInstall = { from: message.from, snapshot };
   }
 }

@@ -23,8 +23,9 @@ export type State = {
   /** The highest index known to be committed (Raft, figure 2: commitIndex). It may exceed the durable index. */
   commit: LogIndex;
   /**
-   * The configuration before the log's first entry, and all in the log, ascending by index. The last one is in force,
-   * even if it is not committed. If the log is truncated, the one before is in force again (Raft, section 6).
+   * The configuration at the start of the log, and all configurations in the log, ascending by index. The last one is
+   * in force, even if it is not committed. If a truncation removes it, the previous one is in force again (Raft,
+   * section 6).
    */
   readonly configurations: LoggedConfiguration[];
   /** The newest durable snapshot of this member's state machine. */
@@ -50,9 +51,9 @@ export type RoleState =
 
 export type LeaderState = {
   readonly kind: 'leader';
-  /** All other members of the configuration, including learners, sorted by id. */
+  /** All other members of the configuration, including learners. */
   readonly peers: Map<MemberId, Progress>;
-  /** The index of the no-op at the start of the term. Once it is committed, the commit index is known to be current. */
+  /** The index of the term's first entry. Once that entry is committed, the commit index is known to be current. */
   readonly termStart: LogIndex;
   heartbeatElapsedTicks: number;
   quorumCheckElapsedTicks: number;
@@ -134,7 +135,7 @@ export type Applying = {
 type ElectionTimer = {
   /** Ticks since this member heard a leader, voted or campaigned. */
   elapsedTicks: number;
-  /** Drawn from [electionTimeoutTicks, 2 * electionTimeoutTicks). */
+  /** Drawn from [electionTimeoutTicks, 2 * electionTimeoutTicks). election.ts changes it to time pre-votes. */
   timeoutTicks: number;
   /**
    * Until this time the member helps to elect no other leader, because its leader may answer reads by a lease. Null
@@ -220,7 +221,7 @@ export function leaderOf(state: State): MemberId | null {
   }
 }
 
-/** A copy that shares nothing with the original that can change, as the data of entries cannot. */
+/** Copies a state so that changes to the copy do not affect the original. Entries are immutable, and are shared. */
 export function cloneState(state: State): State {
   const { log, configurations, ...rest } = state;
   return {

@@ -19,7 +19,7 @@ export type RaftStatus = {
   readonly configuration: Configuration;
   /** The member to which this leader transfers its leadership. */
   readonly transferringTo: MemberId | null;
-  /** All other members, sorted by id; empty unless this member leads. */
+  /** All other members; empty unless this member leads. */
   readonly peers: readonly PeerStatus[];
 };
 

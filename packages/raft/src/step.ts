@@ -11,7 +11,7 @@ export type Step = {
   readonly options: RaftOptions;
   readonly state: State;
   nowMs: MonotonicMs;
-  /** Lists are created only when they are needed, because most steps fill few. */
+  /** The output's lists are created on demand, because most steps need only a few of them. */
   pending: PendingOutput;
 };
 
@@ -44,7 +44,7 @@ export function emptyPendingOutput(): PendingOutput {
   };
 }
 
-/** Sends a message at once. It must still be true if this member crashes before its next write. */
+/** Sends a message at once. What the message says must stay true if this member crashes before its next write. */
 export function send(step: Step, message: Message): void {
   step.pending.messages = appended(step.pending.messages, message);
 }
@@ -74,7 +74,6 @@ export function askForEntries(step: Step, read: LogRead): void {
   step.pending.logReads = appended(step.pending.logReads, read);
 }
 
-/** Creates the output of a step. */
 export function finishOutput(
   pending: PendingOutput,
   batch: number | null,
@@ -95,7 +94,9 @@ export function finishOutput(
   };
 }
 
-/** All outputs share this empty list. It is not frozen, because V8 does not optimize a loop that has met a frozen array. */
+/**
+ * All outputs share this empty list. It is not frozen, because V8 does not optimize a loop that has met a frozen array.
+ */
 const none: readonly never[] = [];
 
 function appended<T>(list: T[] | null, item: T): T[] {

@@ -6,7 +6,6 @@ import type { LeaderState } from './state.ts';
 import type { Step } from './step.ts';
 import { tickTransfer } from './transfer.ts';
 
-/** Handles one tick of the clock. */
 export function handleTick(step: Step): void {
   const { role } = step.state;
   if (role.kind === 'leader') {
@@ -47,7 +46,7 @@ function tickElection(step: Step): void {
   if (election.elapsedTicks >= election.timeoutTicks) {
     campaign(step, ordinaryCampaign(step), 'election timeout');
   }
-  // A member that cannot be elected does not campaign, but it also forgets a leader that it no longer hears.
+  // A member that cannot be elected does not campaign, but must still forget a leader that has gone silent.
   const isLeaderSilent = election.elapsedTicks >= options.electionTimeoutTicks && !isElectable(state);
   if (isLeaderSilent && role.kind === 'follower') {
     role.leader = null;

@@ -5,8 +5,8 @@ import { emit, send, type Step } from './step.ts';
 
 /**
  * Starts a transfer of leadership (dissertation, section 3.10). The leader accepts no commands, brings the target's log
- * up to date, and invites the target to campaign. It has no lease meanwhile, because voters that follow the invitation
- * break their promise to it.
+ * up to date, and invites the target to campaign. The leader has no read lease meanwhile, because a vote for the
+ * invited target overrides the voter's lease promise.
  */
 export function startTransfer(step: Step, to: MemberId): void {
   const { state } = step;
@@ -28,7 +28,7 @@ export function startTransfer(step: Step, to: MemberId): void {
   emit(step, { type: 'transfer-started', to });
 }
 
-/** Invites the target to campaign once its log is complete. Called at the end of each step. */
+/** Invites the target to campaign once its log has caught up. Called at the end of each step. */
 export function continueTransfer(step: Step, leader: LeaderState): void {
   const { state } = step;
   const { transfer } = leader;

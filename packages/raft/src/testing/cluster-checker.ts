@@ -21,7 +21,7 @@ export type CheckedMember = {
  */
 export class ClusterChecker {
   readonly #leaders = new Map<Term, MemberId>();
-  /** The committed entry at each index + 1, and the term in which it was first seen to be committed. */
+  /** The committed entries, from index 1 on, each with the term in which it was first seen to be committed. */
   readonly #committed: { readonly content: string; readonly seenInTerm: Term }[] = [];
   readonly #committedContents = new Set<string>();
   readonly #refused = new Set<string>();

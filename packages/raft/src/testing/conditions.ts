@@ -21,7 +21,7 @@ export type RandomEvent =
 /** The conditions of one schedule. They are drawn from the seed, so the seed is enough to reproduce a failure. */
 export type Conditions = {
   readonly weights: Weights;
-  /** The share of messages that are lost or duplicated. */
+  /** The shares of messages that are lost (`loss`) and duplicated (`repetition`). */
   readonly loss: number;
   readonly repetition: number;
   readonly reorders: boolean;

@@ -87,7 +87,7 @@ export class RandomSchedule {
     }
   }
 
-  /** Any leader. A deposed leader that does not know it yet finds the most bugs. */
+  /** Picks any member that believes it leads. Requests to a deposed leader find the most bugs. */
   #anyLeader(): TestMember | undefined {
     return this.#anyOf(this.#cluster.running().filter(({ running }) => running.role === 'leader'));
   }
@@ -96,7 +96,7 @@ export class RandomSchedule {
     return members.length === 0 ? undefined : this.#random.pick(members);
   }
 
-  /** Starts a campaign, but seldom during another one, because no election would ever end. */
+  /** Starts a campaign. A member that is campaigning seldom starts over, because otherwise no election would end. */
   #campaign(member: TestMember): void {
     if (member.running.role === 'follower' || this.#random.chance(1 / 8)) {
       this.#cluster.step(member, { type: 'campaign' });
@@ -128,7 +128,8 @@ export class RandomSchedule {
       this.#cluster.drop(position);
       return;
     }
-    // The real transport delivers each message at most once. Only the messages of the consensus tolerate duplicates.
+    // The real transport delivers each message at most once. Raft's own messages tolerate duplicates, but forwarded
+    // requests and their answers do not.
     const repeatable =
       message !== undefined && !message.type.startsWith('forwarded') && message.type !== 'proposals-refused';
     this.#cluster.deliver(position, repeatable && this.#random.chance(repetition));
@@ -201,7 +202,7 @@ export class RandomSchedule {
       allMembers.filter((number) => !left.includes(number)),
     );
     if (leader !== undefined && this.#random.chance(0.5)) {
-      // The fault also closed the leader's connections, so the others believe that it has ended.
+      // The fault also closed the leader's connections, so its peers believe that its process has ended.
       cluster.closeConnections(leader);
     }
   }

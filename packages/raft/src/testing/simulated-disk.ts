@@ -10,7 +10,7 @@ import { termRunsOf } from './builders.ts';
 /** A write that is not complete, and the messages that wait for it. */
 type Write = { readonly persist: Persist | null; readonly messages: readonly Message[] };
 
-/** A member's disk and its pending writes. A crash loses all pending writes or only the last of them. */
+/** A member's disk and its pending writes. A crash loses all pending writes, or only the newest ones. */
 export class SimulatedDisk {
   readonly #queue: Write[] = [];
   #hardState: HardState = { term: toTerm(0), vote: null, commit: noIndex };

@@ -114,7 +114,7 @@ export class SoloMember {
     return this.give({ type: 'propose', proposals });
   }
 
-  /** Answers an append for a peer that has everything up to `match`. */
+  /** Receives a peer's acknowledgement of all entries up to `match`. */
   acknowledge(from: number, match: number): Output {
     const matchIndex = toLogIndex(match);
     return this.receive(from, {
@@ -157,7 +157,9 @@ export class SoloMember {
     return this.receive(from, { type: 'heartbeat-response', term: this.term, round, promiseMs });
   }
 
-  /** Wins an election with all votes. Its no-op is durable only here. */
+  /**
+   * Wins an election with all votes. Afterwards the no-op is on this member's disk, but no peer has acknowledged it.
+   */
   lead(): void {
     this.give({ type: 'campaign' });
     const voters = votersOf(this.core.status().configuration).filter((id) => id !== this.id);

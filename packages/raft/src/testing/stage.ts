@@ -63,7 +63,7 @@ export class Stage {
       logs,
       ...(given.settings.has('term') ? { term: Number(given.settings.get('term')) } : {}),
       options,
-      // With this seed nobody times out before a story is ready for it.
+      // With this seed no election timeout fires earlier than the stories expect.
       random: seededRandom(207),
       automatic: !given.words.includes('slow-disks'),
     });
@@ -82,7 +82,7 @@ export class Stage {
     return word === 'all' ? this.cluster.running() : [this.member(word)];
   }
 
-  /** Delivers messages until nothing that `wanted` accepts is under way. */
+  /** Delivers the messages whose direction `wanted` accepts, until none is left. */
   deliver(wanted: (way: string) => boolean, quietly: boolean): void {
     const { network } = this.cluster;
     for (;;) {

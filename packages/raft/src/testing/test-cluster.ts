@@ -29,7 +29,7 @@ export type TestClusterOptions = {
   readonly cachedOnRestart?: number;
 };
 
-/** What a tick is in simulated time. */
+/** The length of a tick in simulated time. */
 export const tickMs = 100;
 
 /**
@@ -301,7 +301,7 @@ export class TestCluster {
     this.#reportSnapshot(offered.from, member.id, true);
   }
 
-  /** The transfer of the snapshot fails. */
+  /** Fails the transfer of the snapshot that was offered to a member, unless its installation has begun. */
   failTransfer(member: TestMember): void {
     const { offered } = member;
     if (offered !== null && !member.isInstalling) {

@@ -14,7 +14,7 @@ export class TestMember {
   readonly disk: SimulatedDisk;
   /** Null while the member is down. */
   core: RaftCore | null = null;
-  /** The log as memory has it. */
+  /** The whole log, including entries that are not durable yet. */
   log: Entry[] = [];
   firstIndex: LogIndex;
   /**
