@@ -20,7 +20,7 @@ export type AppendPosition = { hardState: HardState; lastIndex: LogIndex };
  * Asserts that a write may follow the log's current content, and updates `position`. A violation is a bug of the caller
  * that could lose acknowledged data, so this runs before anything is written.
  *
- * Messages are created only when they are needed, because this runs for every write.
+ * Error messages are built only on failure, because this check runs for every write.
  */
 export function checkWrite(write: LogWrite, position: AppendPosition, image: LogImage): void {
   const before = position.hardState;
@@ -39,8 +39,8 @@ export function checkWrite(write: LogWrite, position: AppendPosition, image: Log
 }
 
 /**
- * The entries in a snapshot are committed. A write that was prepared before the snapshot replaced the log, such as a
- * vote, may still have the old commit index.
+ * Raises a stale commit index to the snapshot's index, because the entries in a snapshot are committed. A write that
+ * was prepared before the snapshot replaced the log, such as a vote, may still carry the old commit index.
  */
 function followSnapshot(before: HardState, after: HardState, image: LogImage): HardState {
   const isOverdue = after.commit < before.commit && before.commit === image.snapshot?.index;

@@ -22,7 +22,7 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
   return output.finish();
 }
 
-/** Decodes a configuration. Throws a RangeError if the bytes are not exactly one. */
+/** Decodes a configuration. Throws a RangeError if bytes are missing or left over. */
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
   const input = new ByteInput(bytes);
   const lists = {

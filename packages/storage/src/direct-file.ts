@@ -2,18 +2,19 @@ import assert from 'node:assert/strict';
 import { blockBytes, type File } from './file-system.ts';
 import { diskErrorCode } from './storage-error.ts';
 
-/** Buffers of this size are used again. A longer write has one of its own. */
+/** Buffers of this size are pooled. A longer write allocates its own buffer. */
 const bufferBytes = 1024 * 1024;
-/** One for the log's segment, and one for the next segment while it is prepared. */
+/** One buffer for the current segment, and one for the next segment while it is prepared. */
 const freeBuffersMax = 2;
 const freeBuffers: Uint8Array[] = [];
 
 /**
- * A file of the mode `create-blocks` whose writes bypass the page cache, with `O_DIRECT`. The log is rarely read, and to
- * put its bytes into the cache takes more CPU time than to write them.
+ * A file of the mode `create-blocks` whose writes bypass the page cache, with `O_DIRECT`. The log is rarely read, and
+ * caching its bytes takes more CPU time than writing them.
  *
- * Such writes must consist of whole blocks. So a write repeats the beginning of its first block, as the page cache would,
- * and fills its last block with zeros. The repeated bytes come from memory, because the disk might return wrong ones.
+ * Such writes must consist of whole blocks. So a write repeats the beginning of its first block, as the page cache
+ * would, and fills its last block with zeros. The repeated bytes come from memory, because the disk might return wrong
+ * ones.
  */
 export class DirectFile implements File {
   readonly #cached: File;
@@ -21,11 +22,11 @@ export class DirectFile implements File {
   /** Whether the file system or the disk has refused a direct write. It may need larger blocks. */
   #isRefused = false;
   #isWriting = false;
-  /** Where the last write has ended, and its bytes in that block. */
+  /** The offset at which the last write ended. `#lastBlock` holds the bytes of that block up to this offset. */
   #end = 0;
   readonly #lastBlock = new Uint8Array(blockBytes);
 
-  /** Both are the same new file, opened without and with `O_DIRECT`. They belong to this object. */
+  /** Takes ownership of two handles of the same new file: `cached` without `O_DIRECT`, and `direct` with it. */
   constructor(cached: File, direct: File) {
     this.#cached = cached;
     this.#direct = direct;
@@ -65,7 +66,7 @@ export class DirectFile implements File {
     }
   }
 
-  /** A sync concerns the file, through whichever descriptor it was written. */
+  /** A sync covers the whole file, including writes through the other descriptor. */
   sync(): Promise<void> {
     return this.#cached.sync();
   }
@@ -79,7 +80,7 @@ export class DirectFile implements File {
   }
 }
 
-/** The memory of a direct write must begin with a block, too. V8 gives whole pages to a buffer that may be resized. */
+/** The buffer of a direct write must be block-aligned too. V8 allocates whole pages for a resizable buffer. */
 function takeBuffer(lengthMin: number): Uint8Array {
   const free = lengthMin <= bufferBytes ? freeBuffers.pop() : undefined;
   const length = Math.max(lengthMin, bufferBytes);

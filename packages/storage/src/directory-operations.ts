@@ -3,7 +3,10 @@ import type { FileSystem } from './file-system.ts';
 import { removeIfPresent } from './segment.ts';
 import { diskErrorCode, toStorageError } from './storage-error.ts';
 
-/** Begins the name of an empty file or folder that root is giving away (see `StoreOwner`). Only a kill leaves one behind. */
+/**
+ * The name prefix of an empty file or folder that root is about to give to the store's owner (see `StoreOwner`). Such a
+ * draft is left behind only if the process is killed.
+ */
 export const draftPrefix = '.quorate-draft-';
 
 /** Creates a directory and its missing parents. Their names are not durable yet. */
@@ -60,7 +63,7 @@ export async function writeMark(fileSystem: FileSystem, path: string): Promise<v
   }
 }
 
-/** Durably deletes the files with these names in one folder of a data directory. */
+/** Durably deletes the files that match `names` in one folder of a data directory. */
 export async function removeMatching(
   fileSystem: FileSystem,
   path: string,
@@ -73,7 +76,7 @@ export async function removeMatching(
     for (const name of await fileSystem.list(directory)) {
       if (names.test(name)) await fileSystem.remove(`${directory}/${name}`);
     }
-    // Also if it is empty: an interrupted attempt may have removed the names, and not durably.
+    // Sync even if nothing was removed: an interrupted attempt may have removed the files without a sync.
     await fileSystem.syncDirectory(directory);
   } catch (error) {
     throw toStorageError(error, 'discarding the data in', path);

@@ -21,7 +21,7 @@ type Extent = {
   lastIndex: number;
   /** The offset after the last entry. */
   end: number;
-  /** The index and the offset of the first entry and of some later ones, alternating. */
+  /** A sparse index of the first entry and some later ones, as a flat list: index, offset, index, offset, ... */
   readonly points: number[];
 };
 

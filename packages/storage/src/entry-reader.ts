@@ -7,7 +7,7 @@ import { readSegmentHeader, segmentName } from './segment.ts';
 import { scanRecords } from './segment-reader.ts';
 import { damaged, StorageError, toStorageError } from './storage-error.ts';
 
-/** How many more bytes than requested are read at once, because a read starts somewhat before the entry. */
+/** Extra bytes to read, because a read starts at the nearest known offset before the wanted entry. */
 const marginBytes = 64 * 1024;
 const chunkMaxBytes = 1024 * 1024;
 
@@ -50,7 +50,7 @@ export class EntryReader {
     return first > lastIndex ? [] : this.read(first, lastIndex, Number.POSITIVE_INFINITY);
   }
 
-  /** Waits until all current reads have ended. Segments that only they need may be removed then. */
+  /** Waits until all current reads have ended. After that, segments that only those reads needed may be removed. */
   async settled(): Promise<void> {
     await Promise.allSettled(this.#running);
   }

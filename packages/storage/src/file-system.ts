@@ -5,8 +5,8 @@ export const blockBytes = 4096;
  * - `read`: the file must exist.
  * - `write`: the file must exist; reads and writes.
  * - `create`: the file must not exist (`EEXIST`); reads and writes.
- * - `create-blocks`: like `create`, with rules that allow cheaper writes. Writes do not overlap in time. Each begins at a
- *   multiple of `blockBytes` or where the last one has ended, and may fill the rest of its last block with zeros.
+ * - `create-blocks`: like `create`, with rules that allow cheaper writes. Writes do not overlap in time. Each begins
+ *   at a multiple of `blockBytes` or where the last one has ended, and may fill the rest of its last block with zeros.
  */
 export type OpenMode = 'read' | 'write' | 'create' | 'create-blocks';
 
@@ -26,16 +26,18 @@ export interface FileSystem {
   list(directory: string): Promise<readonly string[]>;
   /** Creates a directory in an existing parent. Returns false if it exists already. */
   makeDirectory(path: string): Promise<boolean>;
-  /** Renames a file. It replaces `to` atomically if that exists. `to` must not be open: Windows refuses that with `EPERM`. */
+  /**
+   * Renames a file, and atomically replaces any file at `to`. `to` must not be open: Windows refuses that with `EPERM`.
+   */
   rename(from: string, to: string): Promise<void>;
   /** Removes a file's name. Files that are open stay readable. */
   remove(path: string): Promise<void>;
   /** Makes creations, renames and removals of names in this directory durable. */
   syncDirectory(path: string): Promise<void>;
   /**
-   * Takes an exclusive lock on the file at `path`, and creates the file if necessary. If another process or this one
-   * holds the lock, it says so at once. A lock ends with its process. Of several simultaneous calls exactly one
-   * succeeds.
+   * Takes an exclusive lock on the file at `path`, and creates the file if necessary. If any process holds the lock,
+   * including this one, the call resolves to `held` without waiting for a release. A lock ends with its process. Of
+   * several simultaneous calls exactly one succeeds.
    */
   lock(path: string): Promise<LockResult>;
 }
@@ -47,8 +49,9 @@ export type LockResult =
 
 export interface FileLock {
   /**
-   * Takes the lock again if the system has dropped it. Only an error makes it let go meanwhile. Returns false if another
-   * process has it or is just asking for it. Absent if the lock cannot be dropped.
+   * Takes the lock again if the system has dropped it. The call does not release the lock in between, unless an error
+   * occurs. Returns false if another process holds the lock or is trying to take it. Absent if the lock cannot be
+   * dropped.
    */
   renew?(): boolean;
   release(): Promise<void>;

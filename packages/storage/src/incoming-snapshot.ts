@@ -13,9 +13,12 @@ export type SnapshotOffer = {
   readonly term: number;
   /** How much can be fetched so far. */
   readonly sizeBytes: number;
-  /** SHA-256 of everything before the footer, in hexadecimal. It identifies the file. Empty while that is written. */
+  /**
+   * SHA-256 of everything before the footer, in hexadecimal. It identifies the file. Empty while the file is being
+   * written.
+   */
   readonly digest: string;
-  /** A random number that identifies the file instead, if it was on offer before it was complete. */
+  /** A random number that identifies the file instead of `digest`, if the file was offered before it was complete. */
   readonly draft?: number | undefined;
 };
 
@@ -72,13 +75,13 @@ export class IncomingSnapshot {
     return this.#decoder.header;
   }
 
-  /** Takes a later offer of the same draft. */
+  /** Accepts a newer offer of the same draft, which the sender has written further or completed. */
   grow(offer: SnapshotOffer): void {
     assert(offer.draft !== undefined && offer.draft === this.#offer.draft, 'a transfer is of one file');
     this.#offer = offer;
   }
 
-  /** Writes the next bytes. Rejects with a StorageError. If it is `damaged`, the file is removed. */
+  /** Writes the next bytes. Rejects with a StorageError. After the error `damaged`, the file is removed. */
   async write(bytes: Uint8Array): Promise<void> {
     await this.#discardOnFailure(() => {
       if (this.#received + bytes.length > this.#offer.sizeBytes) {
@@ -87,7 +90,7 @@ export class IncomingSnapshot {
       this.#decoder.push(bytes);
     });
     this.#received += bytes.length;
-    passedOn(2 * bytes.length); // Also the message in which they came.
+    passedOn(2 * bytes.length); // Counted twice: the bytes, and the message that carried them.
     await this.#file.write(bytes);
   }
 

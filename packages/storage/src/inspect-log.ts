@@ -144,7 +144,7 @@ async function* inspectSegment(
   }
 }
 
-/** Describes records, and reports those that cannot follow the earlier ones, until some were skipped. */
+/** Describes records, and reports a record that cannot follow the earlier ones. These checks stop after a gap. */
 class CheckedImage {
   readonly #image = new LogImage();
   #isComplete = true;

@@ -15,8 +15,8 @@ import {
 import { damaged } from './storage-error.ts';
 
 /**
- * The state of the log after the records so far. Recovery applies every record that it finds, and a running log every
- * record that has become durable, so both give records the same meaning.
+ * The state of the log after the records so far. Recovery applies every record that it finds, and a running log applies
+ * every record that has become durable. So both interpret records in the same way.
  */
 export class LogImage {
   readonly entries = new EntryMap();
@@ -61,7 +61,7 @@ export class LogImage {
   #applyEntry(record: RecordView, segment: number): void {
     const index = entryIndex(record);
     const term = entryTerm(record);
-    // These checks do not use `expect`, so that intact entries cost no message.
+    // These checks do not use `expect`, so that no error message is built for a valid entry.
     if (!this.#started) throw new RangeError('it is not a checkpoint');
     if (index !== this.entries.lastIndex + 1) {
       throw new RangeError(`it is entry ${index}, and the log ends at ${this.entries.lastIndex}`);

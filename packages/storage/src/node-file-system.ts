@@ -10,14 +10,16 @@ import { flushIfSupported, retryWhileInUse } from './windows-rules.ts';
 
 const isWindows = process.platform === 'win32';
 
-/** Only the member's user may read its data. Windows ignores modes: a file inherits the permissions of its directory. */
+/**
+ * Only the member's user may read its data. Windows ignores modes: a file inherits the permissions of its directory.
+ */
 const directoryMode = 0o700;
 const fileMode = 0o600;
 
 /**
  * On Linux a write to a file that was opened with O_DSYNC is durable when it returns, so `sync` does nothing. That
  * saves one system call and one trip to the thread pool. On other systems the flag may promise less than `fdatasync`
- * (on macOS the data stays in the drive's cache), so `sync` calls that.
+ * (on macOS the data stays in the drive's cache), so `sync` calls `fdatasync`.
  */
 const writesAreDurable = process.platform === 'linux';
 
@@ -34,7 +36,7 @@ export class NodeFileSystem implements FileSystem {
   readonly #owner: StoreOwner | null;
 
   constructor();
-  /** @internal `owner` gets all that is created. */
+  /** @internal New files and directories are given to `owner`. */
   constructor(owner: StoreOwner | null);
   constructor(owner: StoreOwner | null = null) {
     this.#owner = owner;
@@ -154,7 +156,7 @@ function changeName(change: () => Promise<void>): Promise<void> {
   return isWindows ? retryWhileInUse(change) : change();
 }
 
-/** Returns the file itself if the system or the file system has no direct writes. Closes it after an error. */
+/** Wraps `file` in a `DirectFile`, unless direct I/O is not supported here. Closes `file` after any other error. */
 async function bypassCache(file: File, path: string): Promise<File> {
   if (process.platform !== 'linux') return file;
   try {

@@ -139,7 +139,7 @@ export class RecordWriter {
     const at = this.#length;
     const end = at + recordBytes(payloadBytes);
     if (end > this.#bytes.length) this.#resize(Math.max(end, this.#bytes.length * 2));
-    // Zero the last 8 bytes. The payload overwrites its part of them later.
+    // Zero the padding, which lies in the last 8 bytes. The payload later overwrites the rest of those bytes.
     this.#view.setUint32(end - 8, 0, true);
     this.#view.setUint32(end - 4, 0, true);
     this.#view.setUint32(at + 4, (type << 24) | payloadBytes, true);

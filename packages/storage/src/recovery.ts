@@ -13,7 +13,7 @@ import {
 import { examineRemains, type SegmentRange, scanRecords, type TailRemains } from './segment-reader.ts';
 import { damaged, StorageError, toStorageError } from './storage-error.ts';
 
-/** The rest of a write that a crash interrupted. It was never acknowledged. */
+/** The remains of a write that a crash interrupted. It was never acknowledged. */
 export type TornTail = {
   readonly file: string;
   /** The offset at which the intact records end. */
@@ -39,7 +39,7 @@ export type FoundSegment = {
   readonly isEmpty: boolean;
 };
 
-/** The content of a log directory. Recovery does not modify it. */
+/** What `findLog` has found in a log directory, without modifying any file. */
 export type FoundLog = {
   readonly image: LogImage;
   /** The segments of the log, oldest first. Empty if there is no log yet. */
@@ -98,8 +98,9 @@ export async function listSegments(
 }
 
 /**
- * The consecutive segments up to the newest one. Older ones are the rest of an interrupted removal, because a power
- * loss may undo some removals and keep others. `checkComplete` checks whether a needed segment is missing.
+ * The consecutive segments up to the newest one. Segments before a gap are left over from an interrupted removal,
+ * because a power loss may undo some removals and keep others. `checkComplete` checks whether a needed segment is
+ * missing.
  */
 function newestRun(sequences: readonly number[]): readonly number[] {
   let start = sequences.length - 1;
@@ -177,8 +178,8 @@ async function readLastSegment(
 
 /**
  * Reads the end of the log twice, because everything after it will be discarded. A disk may return wrong bytes once,
- * and the discarded record could be an acknowledged one. If the first look missed an intact record, that record could
- * later appear to follow the new ones.
+ * and the discarded record could be an acknowledged one. And if a misread hid an intact record, that record could later
+ * appear to follow newly written records.
  */
 async function examineTwice(range: SegmentRange): Promise<TailRemains> {
   const scan = await scanRecords(range, () => false);

@@ -129,7 +129,7 @@ class Window {
     return at >= 0 && at + count <= this.#length ? at : -1;
   }
 
-  /** The length of the zeros from this position of the buffer on, in whole steps of 8 bytes. */
+  /** The length of the run of zeros that starts at `at` in the buffer, rounded down to a multiple of 8. */
   zerosAt(at: number): number {
     const { bytes, view } = this.record;
     let end = at;

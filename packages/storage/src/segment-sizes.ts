@@ -15,7 +15,10 @@ export class SegmentSizes {
     this.#clock = clock;
   }
 
-  /** The size of the next segment in bytes. The first answer for a segment stands, because its file is prepared early. */
+  /**
+   * The size of the next segment in bytes. Repeated calls for a segment return the same size, because its file is
+   * prepared early.
+   */
   of(sequence: number): number {
     const last = this.#last;
     if (sequence === last.sequence) return last.bytes;

@@ -151,8 +151,8 @@ export class SegmentTail {
   }
 
   /**
-   * Sizes begin small again at each start. Otherwise an old log would cost a program that runs for a moment the largest
-   * spare each time, and every torn write would leave a segment of that size almost empty.
+   * Segment sizes start small again each time the log is opened. Otherwise a short-lived program would prepare a spare
+   * of the largest size at every start, and every torn write would leave a segment of that size almost empty.
    */
   get #nextCapacity(): number {
     return regularCapacity(this.#options, this.sequence + 1 - this.#openedSequence);
@@ -182,10 +182,10 @@ export class SegmentTail {
     // Names and bytes that recovery found may be in the operating system's cache only, so make them durable.
     await this.#options.fileSystem.syncDirectory(this.#options.directory);
     await rewrite(this.#segment, last);
-    // The same is true for the previous segment's seal while the last segment is empty.
+    // While the last segment is empty, the previous segment's seal may not be durable either.
     const previous = found.segments.at(-2);
     if (previous !== undefined && last.isEmpty) await sealAgain(previous, this.#options.fileSystem);
-    // After the end there are bytes of a torn write. In the same segment they could later appear to be valid records.
+    // Continue in a new segment after a torn write. In the same segment its bytes could later look like valid records.
     if (found.tornTail !== null) await this.#changeSegment(0);
   }
 }
@@ -264,8 +264,8 @@ async function openFound(found: FoundSegment, fileSystem: FileSystem): Promise<S
  * Writes the last batch again and makes it durable. After a failed sync the cache may show bytes that never reached the
  * disk, and after a crash of the process the last write may not be synced.
  *
- * It writes only the records that recovery found. If the disk returns wrong bytes once, they must not replace the right
- * ones, even if they are intact records from another location.
+ * Only the records that recovery found are written. If the disk misreads once, the wrong bytes must not replace the
+ * right ones, even if they are intact records from another location.
  */
 async function rewrite(segment: Segment, found: FoundSegment): Promise<void> {
   const { lastBatchStart: from, lastBatchDigest } = found;

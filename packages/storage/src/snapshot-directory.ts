@@ -19,7 +19,8 @@ export type SnapshotName = { readonly index: number; readonly term: number };
  *     <index>-<term>.damaged            damaged, kept for people and never read
  *     <index>-<term>-<id>.incoming      being received from another member; continued after a restart
  *
- * The id is the file's number as a draft, or else its digest. At most one is written, and one received, at a time.
+ * The id is the draft number of the offer, or else its digest. At any time at most one snapshot is being written, and
+ * at most one is being received.
  */
 export class SnapshotDirectory {
   readonly #fileSystem: FileSystem;
@@ -76,7 +77,10 @@ export class SnapshotDirectory {
     }
   }
 
-  /** Renames a snapshot that must not be used again. Only the first and the latest two of these stay. Resolves to the new path. */
+  /**
+   * Quarantines a snapshot that must not be used again, by renaming it. Only the first and the latest two quarantined
+   * files are kept. Resolves to the new path.
+   */
   async setAside(name: SnapshotName): Promise<string> {
     const from = this.#path(`${stem(name)}${completeSuffix}`);
     const copies = (await this.#names()).filter(isDamagedCopy);
@@ -93,8 +97,8 @@ export class SnapshotDirectory {
   }
 
   /**
-   * Starts to write a snapshot, `writeBytes` at a time (default 1 MiB). When it is finished it replaces an older one with
-   * the same name.
+   * Starts to write a snapshot, `writeBytes` at a time (default 1 MiB). The finished snapshot replaces any older
+   * snapshot with the same name.
    */
   create(header: SnapshotHeader, writeBytes?: number): Promise<SnapshotWriter> {
     const name = stem(header.description);

@@ -2,7 +2,7 @@ import type { File } from './file-system.ts';
 import { readPiece } from './snapshot-file.ts';
 import type { SnapshotHeader } from './snapshot-format.ts';
 
-/** How far the writer of a snapshot file has come. */
+/** The progress of writing a snapshot file. */
 export interface WritingProgress {
   readonly header: SnapshotHeader;
   readonly writtenBytes: number;
@@ -10,7 +10,7 @@ export interface WritingProgress {
   readonly digest: string;
 }
 
-/** A snapshot file that was opened for reading while it was written. It stays readable after it was renamed or removed. */
+/** Reads a snapshot file that is still being written. The file stays readable after it is renamed or removed. */
 export class SnapshotDraft {
   readonly path: string;
   readonly header: SnapshotHeader;

@@ -86,7 +86,10 @@ export class SnapshotFileDecoder {
       throw this.#damaged(this.#verifiedBytes + this.#rest.length, 'it ends too early');
   }
 
-  /** The length of the part at the start of `bytes`, or as many bytes as are needed to know it. */
+  /**
+   * The length of the header, block or footer at the start of `bytes`. If `bytes` is too short to tell, returns the
+   * length of the prefix that is needed.
+   */
   #lengthOf(bytes: Uint8Array): number {
     if (this.#header === null) return this.#headerLengthOf(bytes);
     if (bytes.length < blockPrefixBytes) return blockPrefixBytes;

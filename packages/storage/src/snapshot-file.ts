@@ -55,8 +55,8 @@ export class SnapshotFile {
   }
 
   /**
-   * Yields the content of all blocks in order. Each piece is valid until the next step. Rejects with a StorageError
-   * `disk-failed` or `damaged`, at the latest after the last block.
+   * Yields the content of all blocks in order. Each piece is valid until the next iteration. Rejects with a
+   * StorageError `disk-failed` or `damaged`, at the latest after the last block.
    */
   async *content(): AsyncIterable<Uint8Array> {
     const decoder = new SnapshotFileDecoder(this.path);
@@ -66,12 +66,12 @@ export class SnapshotFile {
         const bytes = await next;
         offset += bytes.length;
         if (bytes.length === 0) break;
-        next = this.read(offset, readBytes); // While the caller is busy with these bytes.
-        next.catch(() => undefined); // The next step reports the error.
+        next = this.read(offset, readBytes); // Read ahead while the caller handles `bytes`.
+        next.catch(() => undefined); // The next iteration reports the error.
         yield* decoder.push(bytes);
       }
     } finally {
-      await next.catch(() => undefined); // The file must not be closed before.
+      await next.catch(() => undefined); // The read-ahead must end before the file is closed.
     }
     decoder.expectEnd();
   }
@@ -86,7 +86,7 @@ export class SnapshotFile {
   }
 }
 
-/** Reads bytes that are passed on. Rejects with a StorageError. */
+/** Reads a piece of a file, and counts it as short-lived data (see `passedOn`). Rejects with a StorageError. */
 export async function readPiece(
   file: File,
   path: string,
@@ -94,7 +94,7 @@ export async function readPiece(
   length: number,
 ): Promise<Uint8Array> {
   if (length <= 0) return new Uint8Array(0);
-  passedOn(2 * length); // Also the copy for another member.
+  passedOn(2 * length); // Counted twice: the piece, and its copy in a message to a peer.
   try {
     return await readAt(file, offset, length);
   } catch (error) {

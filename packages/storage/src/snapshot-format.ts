@@ -39,11 +39,11 @@ export const blockContentMaxBytes = 32 * 1024 * 1024;
 /** The largest header. It has room for every configuration. */
 export const headerMaxBytes = 16 * 1024 * 1024;
 
-/** Encodes a snapshot file, which is the concatenation of the results. */
+/** Encodes a snapshot file. Concatenate the results of `header`, each `block` and `footer` to get the file. */
 export class SnapshotEncoder {
   readonly #header: SnapshotHeader;
   readonly #hash: Hash = createHash('sha256');
-  /** The CRC of the header, which seeds that of the footer, and the CRC of the last part. */
+  /** The header's CRC seeds the footer's CRC. `#crc` is the CRC of the last part, and seeds that of the next block. */
   #headerCrc = 0;
   #crc = 0;
   #blocks = 0;

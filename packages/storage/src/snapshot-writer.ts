@@ -24,7 +24,7 @@ export class GrowingFile {
   #writtenBytes: number;
   #collecting: Uint8Array<ArrayBuffer>;
   #collectedBytes = 0;
-  /** The buffer of the previous write, for the one after the next. */
+  /** The buffer of the latest write. It swaps roles with `#collecting` when the next write begins. */
   #spare: Uint8Array<ArrayBuffer> | null = null;
   /** The current or the last write. */
   #writing: Promise<void> = Promise.resolve();
@@ -134,7 +134,7 @@ export class GrowingFile {
       await this.#file.close();
       await removeIfPresent(this.#fileSystem, this.path);
     } catch {
-      // The next start removes the file. The error that led here is the one to report.
+      // The next start removes a leftover `.tmp` file. The error that led here is the one to report.
     }
   }
 
@@ -218,7 +218,7 @@ export class SnapshotWriter implements WritingProgress {
 
   /** Adds a piece of content of 1 byte to 32 MiB. Rejects with a StorageError, and the file is removed then. */
   write(content: Uint8Array): Promise<void> {
-    passedOn(2 * content.length); // Also the block.
+    passedOn(2 * content.length); // Counted twice: the content, and the encoded block.
     return this.#file.write(this.#encoder.block(content));
   }
 

@@ -43,7 +43,7 @@ export class StorageError extends Error {
   readonly offset: number | null;
   /** The message without location and advice. */
   readonly reason: string;
-  /** Who has the data directory that is `locked`, such as `process 7`. */
+  /** For the code `locked`: who holds the lock, such as `process 7`. */
   readonly holder: string | null;
 
   constructor(code: StorageErrorCode, message: string, detail: StorageErrorDetail = {}) {
@@ -92,7 +92,7 @@ export function toStorageError(error: unknown, doing: string, file: string): Sto
   }
 }
 
-/** Under Jest, the errors of Node.js come from another realm, and are no instances of `Error`. */
+/** Also recognizes Node's errors under Jest, where they come from another realm and fail `instanceof Error`. */
 export function isError(value: unknown): value is Error {
   return value instanceof Error || Object.prototype.toString.call(value) === '[object Error]';
 }

@@ -10,12 +10,13 @@ const forbiddenCodes = ['EPERM', 'EACCES', 'EINVAL', 'ENOTSUP', 'ENOSYS', 'EDQUO
 const writableByOthers = 0o022;
 
 /**
- * The user to whom root gives what it creates for a store, as SQLite does with its journals. Otherwise one script under `sudo`
- * would lock the service out.
+ * The user who owns a store. A process that runs as root makes this user the owner of the files that it creates, as
+ * SQLite does with its journals. Otherwise one script under `sudo` would lock the service out.
  *
- * A file or folder is created as an empty draft, changes its owner through its descriptor, and only then gets its name. So root
- * never gives away what existed before or what a link points to, and a kill leaves at most a draft that nothing opens. If the
- * system forbids the change, or would then lock root out, root keeps the file. Other errors of the system are thrown.
+ * Root creates a file or folder as an empty draft, changes its owner through the descriptor, and only then gives it its
+ * final name. So root never gives away an existing file or the target of a link, and a kill leaves at most a draft that
+ * nothing opens. If the system forbids the change of owner, or root could not open the file afterwards, root keeps the
+ * file. Other system errors are thrown.
  */
 export class StoreOwner {
   readonly #uid: number;
@@ -27,8 +28,8 @@ export class StoreOwner {
   }
 
   /**
-   * The owner of `identity.json`, or else of the directory, or else of the folder in which the directory will be created.
-   * Null if there is nothing to give away, because this process is not root or the store is root's.
+   * The owner of `identity.json`, or else of the directory, or else of the folder in which the directory will be
+   * created. Null if there is nothing to give away, because this process is not root or the store is root's.
    */
   static of(dataDir: string): StoreOwner | null {
     if (process.geteuid?.() !== 0) return null;
@@ -48,15 +49,15 @@ export class StoreOwner {
   }
 
   /**
-   * Creates an empty file. Returns false if the name is taken. It never opens an existing file, because closing that would release
-   * this process's locks on it.
+   * Creates an empty file. Returns false if the name is taken. Never opens an existing file, because closing the
+   * descriptor would release this process's locks on that file.
    */
   createFileSync(path: string, mode: number): boolean {
     if (fs.lstatSync(path, { throwIfNoEntry: false }) !== undefined) return false;
     const draft = draftBeside(path);
     try {
       this.#createInPlace(draft, mode);
-      // Unlike a rename, a hard link never replaces a file. Some file systems have none.
+      // Unlike a rename, a hard link never replaces a file. Some file systems have no hard links.
       if (!isAllowed(() => fs.linkSync(draft, path))) this.#createInPlace(path, mode);
       return true;
     } catch (error) {
@@ -90,17 +91,20 @@ export class StoreOwner {
     }
   }
 
-  /** Like `createFileSync`, but a mount that hangs already does not block the event loop. */
+  /** Like `createFileSync`, but an already hung mount does not block the event loop. */
   async createFile(path: string, mode: number): Promise<boolean> {
     return (await isFree(path)) && this.createFileSync(path, mode);
   }
 
-  /** Like `createDirectorySync`, but a mount that hangs already does not block the event loop. */
+  /** Like `createDirectorySync`, but an already hung mount does not block the event loop. */
   async createDirectory(path: string, mode: number): Promise<boolean> {
     return (await isFree(path)) && this.createDirectorySync(path, mode);
   }
 
-  /** Gives away a socket that this process has just bound. The descriptor of a socket does not refer to its file. */
+  /**
+   * Gives away a socket that this process has just bound. Uses the path, because a socket's descriptor does not refer
+   * to its file.
+   */
   giveSocket(path: string): void {
     const found = fs.lstatSync(path);
     if (found.isSocket() && found.nlink === 1)
@@ -127,7 +131,10 @@ export class StoreOwner {
       chown(before.uid, before.gid);
   }
 
-  /** A link may lead to another disk of the owner. It must not get the owner a file in a folder where that user cannot write. */
+  /**
+   * Whether root may give away files in this folder. A symbolic link may lead to another disk of the owner, but must
+   * not give the owner a file in a folder where that user cannot write.
+   */
   #mayHaveFilesIn(folder: string): boolean {
     const { uid, mode } = fs.statSync(folder);
     return (
@@ -151,7 +158,7 @@ function isAllowed(call: () => void): boolean {
   }
 }
 
-/** Null for a path that is missing or unusable. Whoever opens the store reports the latter. */
+/** Null for a path that is missing or unusable. An unusable path is reported later, when the store is opened. */
 function ifVisible(look: () => fs.Stats): fs.Stats | null {
   try {
     return look();

@@ -10,7 +10,10 @@ import type { FileSystem } from './file-system.ts';
 import { parseSegmentName, removeIfPresent } from './segment.ts';
 import { diskErrorCode, StorageError, toStorageError } from './storage-error.ts';
 
-/** Exists from before a restore writes any data, until the restore renames it to the identity file. */
+/**
+ * The mark of an unfinished restore. The restore creates it before any data, and finally renames it to the identity
+ * file.
+ */
 export const restoreMark = 'restoring';
 
 /** The snapshot at the log position of a new cluster, unfinished or complete. */
@@ -27,7 +30,8 @@ export async function hasUnfinishedRestore(fileSystem: FileSystem, path: string)
   const names = await listIfPresent(fileSystem, path);
   if (names.includes('identity.json')) return false;
   if (names.includes(restoreMark)) return true;
-  // Releases up to 0.6.0 write no mark. Their restore writes the snapshot before the log, and a member writes its log first.
+  // Releases up to 0.6.0 write no mark. Their restore writes the snapshot before the log, and a member writes its log
+  // first.
   const list = async (part: string) =>
     names.includes(part) ? listIfPresent(fileSystem, `${path}/${part}`) : [];
   if (!(await list('snapshot')).some((name) => restoredSnapshot.test(name))) return false;
@@ -53,7 +57,9 @@ export async function plainPath(
   return above === paths.parse(above).root ? `${above}${name}` : `${above}/${name}`;
 }
 
-/** A folder that cannot be listed may still be passed through. If not, whoever uses the path reports it. */
+/**
+ * Only ENOENT counts: a folder that cannot be listed may still be traversed. Other errors show when the path is used.
+ */
 async function isMissing(fileSystem: FileSystem, path: string): Promise<boolean> {
   return fileSystem.list(path).then(
     () => false,
@@ -62,8 +68,8 @@ async function isMissing(fileSystem: FileSystem, path: string): Promise<boolean>
 }
 
 /**
- * Creates a missing directory with the mark in it, in one atomic step, because a script may take an existing directory for a
- * restored one. Resolves to false if the directory exists. `path` must be a `plainPath`.
+ * Creates a missing directory with the mark in it, in one atomic step, because a script may assume that the restore is
+ * complete if the directory exists. Resolves to false if the directory exists. `path` must be a `plainPath`.
  */
 export async function createMarkedDirectory(fileSystem: FileSystem, path: string): Promise<boolean> {
   if (await exists(fileSystem, path)) return false;
@@ -75,14 +81,16 @@ export async function createMarkedDirectory(fileSystem: FileSystem, path: string
     await fileSystem.rename(staging, path);
     return true;
   } catch (error) {
-    // Another process has created the directory meanwhile. The lock decides between the two.
+    // Another process has created the directory meanwhile. The lock decides which process continues.
     if (await exists(fileSystem, path)) return false;
-    // The error names the directory that the caller knows.
+    // Report the caller's path, not the staging folder.
     throw toStorageError(error instanceof StorageError ? error.cause : error, 'creating', path);
   }
 }
 
-/** Makes sure that the directory has the mark, durably. An existing mark stays, so that there is no moment without it. */
+/**
+ * Makes sure that the directory has the mark, durably. An existing mark stays, so that there is no moment without it.
+ */
 export async function markRestore(fileSystem: FileSystem, path: string): Promise<void> {
   if (!(await listIfPresent(fileSystem, path)).includes(restoreMark))
     await writeMark(fileSystem, `${path}/${restoreMark}`);
@@ -95,7 +103,10 @@ export async function removeRestoredFiles(fileSystem: FileSystem, path: string):
     await removeMatching(fileSystem, path, part, names);
 }
 
-/** Makes the directory of an unfinished restore an empty one. The caller holds its lock. Rejects with a StorageError. */
+/**
+ * Deletes the data and the mark of an unfinished restore. The caller must hold the directory's lock. Rejects with a
+ * StorageError.
+ */
 export async function abandonRestore(fileSystem: FileSystem, path: string): Promise<void> {
   await removeRestoredFiles(fileSystem, path);
   await removeRestoreMark(fileSystem, path);

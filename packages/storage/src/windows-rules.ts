@@ -24,7 +24,7 @@ export async function retryWhileInUse(
 }
 
 /**
- * NTFS flushes a directory. Others, such as network drives, have no such operation: they answer with
+ * NTFS can flush a directory. Other file systems, such as network drives, have no such operation: they answer with
  * ERROR_INVALID_FUNCTION, ERROR_INVALID_PARAMETER or ERROR_NOT_SUPPORTED, which have these codes in Node.js.
  */
 const noFlushCodes: ReadonlySet<string | null> = new Set(['EISDIR', 'EINVAL', 'ENOTSUP']);

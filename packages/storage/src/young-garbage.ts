@@ -1,4 +1,4 @@
-/** After so many bytes, young garbage is collected. */
+/** V8's young generation is collected each time `passedOn` has counted this many bytes. */
 const passedMaxBytes = 8 * 1024 * 1024;
 
 let collect: (() => void) | null = null;
@@ -13,9 +13,10 @@ export function collectPassedDataWith(collectYoungGarbage: () => void): void {
 }
 
 /**
- * Call this for data that is only passed on, such as long answers and snapshots. After `collectPassedDataWith`, it frees
- * their memory soon. That lies outside of V8's heap, where V8 lets it grow until it must collect all garbage, which is
- * half of the CPU time of long lists. To collect only young garbage takes less than a millisecond.
+ * Counts short-lived buffers that are only passed on, such as large responses and snapshots. If `collectPassedDataWith`
+ * was called, a collection of the young generation frees them soon, in less than a millisecond. Otherwise their memory,
+ * which lies outside V8's heap, grows until V8 runs a full collection. Full collections take half of the CPU time of
+ * long lists.
  */
 export function passedOn(bytes: number): void {
   if (collect === null) return;

@@ -62,7 +62,7 @@ export async function emptyDisk(): Promise<{ disk: MemoryDisk; fileSystem: Memor
   return { disk, fileSystem };
 }
 
-/** Opens the log with small segments, as a new process unless the view of one is given. */
+/** Opens the log with small segments, as a new process unless `options` has the `fileSystem` of an existing one. */
 export function openLog(
   disk: MemoryDisk,
   options: Partial<WriteAheadLogOptions> = {},

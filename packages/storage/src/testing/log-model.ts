@@ -28,7 +28,7 @@ export function lastIndexOf(model: LogModel): number {
   return model.firstIndex + model.entries.length - 1;
 }
 
-/** The states that an append goes through; a crash may leave any of them. The last is the one it ends in. */
+/** The states that an append goes through; a crash may leave any of them. The last state is the final result. */
 export function appendStates(before: LogModel, writes: readonly LogWrite[]): readonly LogModel[] {
   let model = before;
   for (const { hardState } of writes) {
@@ -71,7 +71,7 @@ export function modelAfterRemoval(before: LogModel, index: number, snapshot: Sna
   return { ...common, previousTerm, entries: before.entries.slice(index + 1 - before.firstIndex) };
 }
 
-/** The state after the log was closed in good order. */
+/** The state after a clean close of the log. */
 export function modelAfterClose(before: LogModel): LogModel {
   return { ...before, hardState: { ...before.hardState, commit: before.commitHint } };
 }

@@ -61,7 +61,7 @@ type Write = { readonly inode: MemoryInode; readonly source: Uint8Array; readonl
 export class MemoryDisk {
   readonly random: RandomStream;
   readonly locks = new Map<string, DiskUser>();
-  /** Each operation waits for it before it takes effect. */
+  /** Each operation awaits this function before it takes effect. */
   latency: ((operation: DiskOperation) => Promise<void>) | null = null;
   /** Called once for each operation, when it takes effect. */
   fault: ((operation: DiskOperation) => DiskFault | null) | null = null;

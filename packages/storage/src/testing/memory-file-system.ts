@@ -75,7 +75,8 @@ export class MemoryFileSystem implements FileSystem {
       const node = source.directory.get(source.name);
       if (node === null) throw diskError('ENOENT', from);
       if (source.directory !== target.directory) throw diskError('EXDEV', from);
-      // This is the rule of Windows. With it here, every simulation shows whether the code keeps it.
+      // Windows refuses to replace an open file. Enforcing that here lets every simulation check that the code
+      // complies.
       const replaced = target.directory.get(target.name);
       if (this.#open.some((inode) => inode === replaced)) throw diskError('EPERM', to);
       source.directory.change({ kind: 'rename', from: source.name, to: target.name, node });
@@ -125,7 +126,7 @@ export class MemoryFileSystem implements FileSystem {
     return this.#directory(path).names;
   }
 
-  /** Opens a file whose reads and writes take no time, as in the page cache. They have the faults of the others. */
+  /** Opens a file whose reads and writes take no time, as in the page cache. Faults apply as to any file. */
   openNow(path: string, mode: OpenMode) {
     const disk = this.#disk;
     const now = <Result>(

@@ -8,7 +8,7 @@ type UnsyncedWrite = {
   readonly length: number;
   /** The bytes before the write. Shorter than `length` if the write extended the file. */
   readonly previous: Uint8Array;
-  /** A sync failed, and the page cache takes the write for durable. No later sync writes it. */
+  /** A sync failed, but the page cache considers the write durable. No later sync writes it. */
   readonly doomed: boolean;
 };
 
@@ -143,7 +143,7 @@ export class MemoryInode {
     return position;
   }
 
-  /** Changes bytes on the disk. Everything before it becomes durable, too. */
+  /** Changes bytes on the disk. All earlier writes become durable, too. */
   overwrite(position: number, bytes: Uint8Array): void {
     this.write(bytes, position);
     this.sync(this.#writeCount);

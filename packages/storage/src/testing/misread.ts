@@ -5,7 +5,7 @@ export function zerosFrom(start: number): Misreading {
   return (_inode, target, position) => target.fill(0, Math.max(start - position, 0));
 }
 
-/** The read returns the bytes at this distance. */
+/** The read returns the bytes that lie `distance` bytes from the requested position. */
 export function shiftedBy(distance: number): Misreading {
   return (inode, target, position) => {
     target.fill(0, inode.read(target, Math.max(position + distance, 0)));
@@ -20,7 +20,7 @@ export class Misread {
   readonly #directory: string;
   #readsLeft: number;
 
-  /** `number` counts the reads of files below `directory` from now on. */
+  /** The fault hits the `number`th read from now on. Only reads of files below `directory` count. */
   constructor(number: number, misread: Misreading, directory = '/') {
     this.#readsLeft = number;
     this.#misread = misread;

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { TestContext } from 'node:test';
 
-/** Another process, and the first that it said. */
+/** A child process. `said` is the first chunk of its standard output. */
 export type SourceProcess = {
   readonly pid: number | undefined;
   readonly said: string;
