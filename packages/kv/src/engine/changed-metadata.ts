@@ -9,7 +9,7 @@ export function invalidMetadata(name: string, cause?: unknown): EngineError {
   return new EngineError('damaged', `the fact ${name} of the store is invalid`, { cause });
 }
 
-/** The metadata entries of a table that have changed since the engine got them. */
+/** The metadata entries of a table that have changed since the last commit. */
 export class ChangedMetadata {
   /** By name; null for a metadata entry that was removed. */
   #changed = new Map<string, Uint8Array | null>();
@@ -26,7 +26,7 @@ export class ChangedMetadata {
     this.#changed.set(name, null);
   }
 
-  /** Hands over what the engine does not have, for it to commit at once. */
+  /** Returns and clears the uncommitted changes. The caller must commit them at once. */
   take(): MetadataChanges {
     const facts: Fact[] = [];
     const removedFacts: string[] = [];

@@ -5,9 +5,9 @@ import { EngineCopy } from './engine-copy.ts';
 import { fileSystemError, freeBytes, syncDirectory, syncFileNow } from './engine-directory.ts';
 import { EngineError } from './engine-error.ts';
 
-/** The folder in an engine's directory in which a copy grows, also for a change of the engine. */
+/** The subdirectory of an engine in which a copy is built, for a defragmentation or a switch to another engine. */
 export const copyDirectoryName = 'defragment';
-/** A copy leaves as much of the disk to the member's writes as the data takes, within these limits. */
+/** A copy leaves free disk space for the member's writes: the size of the data, clamped to these limits. */
 const reserveMinBytes = 16 * 1024 * 1024;
 const reserveMaxBytes = 128 * 1024 * 1024;
 
@@ -16,7 +16,7 @@ export interface ReplaceableFile<Kind extends Engine> {
   readonly path: string;
   /** Opens an empty engine that starts no threads. */
   openCopy(directory: string): Kind;
-  /** Closes the file of the engine or of its copy at once. Throws unless that file alone has all data then. */
+  /** Closes the engine or its copy synchronously. Throws unless its main file then holds all the data. */
   disconnect(engine: Kind): void;
   /** Opens the engine's file again, and makes the names in its directory durable. */
   reconnect(): void;
@@ -27,8 +27,9 @@ export interface ReplaceableFile<Kind extends Engine> {
 /**
  * Replaces an engine's file by a dense copy, while the engine is in use.
  *
- * The copy grows in a directory beside the file, and follows the commits. The last step is synchronous: it completes and
- * flushes the copy, closes both files, and renames one over the other. So a crash leaves the old file or the new one.
+ * The copy is built in a directory beside the file, and catches up with new commits. The last step is synchronous: it
+ * completes and flushes the copy, closes both files, and renames one over the other. So a crash leaves the old file or
+ * the new one.
  */
 export class Defragmenter<Kind extends Engine> {
   readonly #engine: Kind;
@@ -72,7 +73,7 @@ export class Defragmenter<Kind extends Engine> {
       }));
   }
 
-  /** Breaks off a run, whose caller gets the error. */
+  /** Aborts a running defragmentation. The caller of `run` gets the error. */
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#running !== null) await Promise.allSettled([this.#running]);
@@ -119,7 +120,7 @@ export class Defragmenter<Kind extends Engine> {
     syncFileNow(copyFile);
     try {
       this.#file.disconnect(this.#engine);
-      // After a power failure, a log of the old file must not reappear beside the new one.
+      // After a power failure, the old file's WAL must not reappear beside the new file.
       syncDirectory(this.#directory);
       renameSync(copyFile, this.#file.path);
     } finally {
@@ -129,7 +130,7 @@ export class Defragmenter<Kind extends Engine> {
   }
 }
 
-/** Removes what a defragmentation or a change of the engine has left in an engine's directory. Throws an EngineError. */
+/** Removes what a defragmentation or a switch of engines has left in an engine's directory. Throws an EngineError. */
 export function removeUnfinishedCopy(directory: string): void {
   try {
     rmSync(path.join(directory, copyDirectoryName), { recursive: true, force: true });

@@ -4,11 +4,11 @@ import { type FileOwner, fileSystemError, freeBytes, openNewFile } from './engin
 import { diskFull, EngineError } from './engine-error.ts';
 import type { IndexFile } from './index-file.ts';
 
-/** Before each part is its length, 32 bits, little-endian. */
+/** Each part is prefixed with its length: 32 bits, little-endian. */
 const lengthBytes = 4;
-/** No part is longer, so a longer one is damage. */
+/** No valid part is longer, so a greater length means damage. */
 const partMaxBytes = 64 * 1024 * 1024;
-/** A file is not written if the disk has less free space. The log and the engine need it more. */
+/** The file is not written if the disk has less free space, because the Raft log and the engine need it more. */
 const defaultFreeBytesMin = 256 * 1024 * 1024;
 
 /** An IndexFile on the disk. The new content is in `index.new` until it is finished. */
@@ -47,7 +47,8 @@ export class DiskIndexFile implements IndexFile {
 
   finish(): void {
     this.#guard(() => {
-      // A rename that replaces a file makes ext4 write out the new one first: a quarter of a second for ten million keys.
+      // Remove the old file first. A rename that replaces a file makes ext4 write out the new one first: a quarter of a
+      // second for ten million keys.
       keepOpen(this.#file, () => rmSync(this.#file, { force: true }));
       renameSync(this.#newFile, this.#file);
     });
@@ -89,7 +90,7 @@ export class DiskIndexFile implements IndexFile {
     this.#closeNew();
   }
 
-  /** Errors do not matter: a reader notices what is missing. */
+  /** Ignores errors, because a reader detects an incomplete file. */
   #closeNew(): void {
     if (this.#writing !== null) close(this.#writing, () => {});
     this.#writing = null;
@@ -117,8 +118,8 @@ export class DiskIndexFile implements IndexFile {
 }
 
 /**
- * Keeps a file open while `work` removes it. To free the space of a large file takes tens of milliseconds. That happens
- * when it is closed, in another thread. Windows may keep the name of a removed file until it is closed, so not there.
+ * Keeps a file open while `work` removes it. Freeing a large file takes tens of milliseconds, and this moves that cost
+ * to the asynchronous close. Skipped on Windows, which may keep a removed file's name until it is closed.
  */
 function keepOpen(file: string, work: () => void): void {
   const descriptor = process.platform === 'win32' ? null : openIfPossible(file);

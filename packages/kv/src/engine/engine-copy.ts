@@ -5,16 +5,19 @@ const stepCost = 1024 * 1024;
 const itemCost = 512;
 const recordsPerRead = 16;
 
-/** Copies an engine into an empty one in steps, while it changes. It keeps no view open, so the source does not grow. */
+/**
+ * Copies an engine into an empty one in steps, while the source keeps changing. It keeps no view open, which would make
+ * the source grow.
+ */
 export class EngineCopy {
   readonly #source: Engine;
   readonly #target: Engine;
-  /** The target has the records before this position, and those of `#removedPositions`. */
+  /** The target has the records before this position. It still has those in `#removedPositions`. */
   #nextPosition = 1;
   #removedPositions: number[] = [];
   /** The metadata entries in which the target differs. Null for a removed one. */
   readonly #facts = new Map<string, Uint8Array | null>();
-  /** The cost of what was committed since the last step. A step does twice that in addition, to catch up. */
+  /** The cost of the commits since the last step. The next step adds twice this to its budget, to catch up. */
   #addedCost = 0;
 
   constructor(source: Engine, target: Engine) {
@@ -57,7 +60,7 @@ export class EngineCopy {
       budget -= itemCost + (content?.length ?? 0);
       this.#facts.delete(name);
     }
-    // Removals have a commit before the new records, which may have the same positions.
+    // Commit the removals before the new records, which may reuse their positions.
     this.#target.commit({ records: [], removedPositions: this.#removedPositions, facts, removedFacts });
     this.#removedPositions = [];
     const records: PositionedRecord[] = [];

@@ -4,10 +4,13 @@ import path from 'node:path';
 import { codeOf } from '@quorate/protocol/internal/realms';
 import { diskFull, EngineError } from './engine-error.ts';
 
-/** Windows refuses to flush a directory. NTFS has names in its journal, which the flush of a file writes. */
+/** Windows refuses to flush a directory. NTFS journals file names, and flushing a file also writes the journal. */
 export const canSyncDirectories = process.platform !== 'win32';
 
-/** Creates files and folders for another user, if root runs an engine in that user's store. Each returns false if the name is taken. */
+/**
+ * Creates files and folders for another user, if root runs an engine in that user's store. Each method returns false if
+ * the name is taken.
+ */
 export interface FileOwner {
   createFileSync(path: string, mode: number): boolean;
   createDirectorySync(path: string, mode: number): boolean;
@@ -19,7 +22,7 @@ export function openNewFile(file: string, flags: 'w' | 'wx+', mode: number, owne
   return openSync(file, constants.O_RDWR | constants.O_NOFOLLOW);
 }
 
-/** Creates the missing ones of these files for `owner`, before a library would create them for root. Throws an EngineError. */
+/** Creates any missing files for `owner`, before a library can create them as root. Throws an EngineError. */
 export function prepareFiles(files: readonly string[], mode: number, owner: FileOwner | null): void {
   for (const file of files) {
     try {

@@ -48,14 +48,15 @@ export interface Engine {
 
   /**
    * Commits a batch atomically. Committed data survives the end of the process. A power failure may lose the latest
-   * commits, but never a part of a commit, and never one without all later ones. `sync` makes earlier commits durable.
+   * commits, but never a part of a commit. If a commit is lost, so are all later ones. `sync` makes earlier commits
+   * durable.
    */
   commit(batch: EngineBatch): void;
 
-  /** The state of its work on the files, which may run in the background. */
+  /** The state of the engine's background work on its files. */
   readonly upkeep: EngineUpkeep;
 
-  /** Sets who is told of failures in the background that lose no data. By default they are warnings of the process. */
+  /** Sets the listener for background failures that lose no data. By default they are emitted as process warnings. */
   onWarning?(listener: (warning: Error) => void): void;
 
   /** Returns a record, which the caller may keep, or null if there is none. */
@@ -65,8 +66,9 @@ export interface Engine {
   readFrom(position: number, maxRecords: number): readonly PositionedRecord[];
 
   /**
-   * Fetches records from the disk in the background, so that it is quick to read or remove them. Resolves with any of them,
-   * up to `maxBytes`, and never rejects. Null if that is not worth it. Some engines never do it.
+   * Fetches records from the disk in the background, so that it is quick to read or remove them. Resolves with a subset
+   * of the records, up to `maxBytes`, and never rejects. Returns null if prefetching is not worthwhile. Not every
+   * engine implements it.
    */
   readAhead?(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null;
 
@@ -80,8 +82,8 @@ export interface Engine {
   size(): { readonly totalBytes: number; readonly inUseBytes: number };
 
   /**
-   * If much space is free, returns some of it to the file system, which takes a millisecond or two. Returns whether it
-   * did, so that there may be more. New records use the other free space.
+   * If much space is free, returns some of it to the file system, which takes a millisecond or two. Returns true if it
+   * did; another call may then return more. New records reuse the remaining free space.
    */
   shrink(): boolean;
 
@@ -104,11 +106,11 @@ export interface EngineView {
   facts(): readonly Fact[];
   /** The headers of all records from a position on, in their order. The bytes are valid until the next step. */
   headers(firstPosition?: number): Iterable<{ readonly position: number; readonly header: Uint8Array }>;
-  /** The whole records, in the same way. */
+  /** Like `headers`, but with the values. */
   records(firstPosition?: number): Iterable<PositionedRecord>;
   /**
-   * Lets another thread encode all records. It may end before it has sent all of them. Null if that is not worth it. Some
-   * engines never do it. Throws if the thread cannot start.
+   * Encodes all records in a worker thread, which may end before it has sent them all. Returns null if a thread is not
+   * worthwhile. Throws if the thread cannot start. Not every engine implements it.
    */
   encodeInThread?(state: RecordsOfState): Pick<RecordThread, 'chunks' | 'close' | 'failure'> | null;
   close(): void;

@@ -3,7 +3,10 @@
  * after a crash it may be missing, cut off, damaged or older than the data, and the reader must notice that.
  */
 export interface IndexFile {
-  /** Begins a new content, and forgets one that was not finished. Throws an EngineError, as `append` and `finish` do. */
+  /**
+   * Begins writing new content, and discards any unfinished content. Throws an EngineError, as `append` and `finish`
+   * do.
+   */
   begin(): void;
   append(part: Uint8Array): void;
   /** Replaces the old content by the new one. */
@@ -12,7 +15,7 @@ export interface IndexFile {
   parts(): Iterable<Uint8Array>;
   /** @internal Like `parts`, and quicker, because each part may be overwritten by the next one. */
   transientParts?(): Iterable<Uint8Array>;
-  /** Forgets a content that was not finished. */
+  /** Discards any unfinished content. */
   close(): void;
 }
 

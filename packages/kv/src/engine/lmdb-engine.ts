@@ -20,7 +20,7 @@ import type { IndexFile } from './index-file.ts';
 export type LmdbEngineOptions = {
   /** The directory of the files, which is created if it does not exist. */
   readonly directory: string;
-  /** @internal Gets the files that the engine creates. The parent of `directory` must exist then. */
+  /** @internal The owner of the files that the engine creates. If it is set, the parent of `directory` must exist. */
   readonly owner?: FileOwner | null;
 };
 
@@ -259,7 +259,7 @@ class LmdbView implements EngineView {
 }
 
 const lengthBytes = 4;
-/** LMDB copies a record at once, so all short ones are encoded here. */
+/** LMDB copies a record during the put, so all short records can share this buffer. */
 const scratch = Buffer.alloc(16 * 1024);
 
 /** Encodes a record for LMDB: the header's length (32 bits, little-endian), the header, the value. */

@@ -5,7 +5,7 @@ import type { PositionedRecord, StoredRecord } from './engine.ts';
 const chunkMaxBytes = 64 * 1024;
 const chunkMinBytes = 4096;
 const chunkMaxRecords = 1024;
-/** Table elements for a record: its position after the first one, its start, and the lengths of both parts. */
+/** Table elements per record: its position minus `firstPosition`, its offset, and its header and value lengths. */
 const width = 4;
 const positionsMax = 2 ** 32;
 /** The header length of a record that was removed. */

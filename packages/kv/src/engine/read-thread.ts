@@ -6,13 +6,13 @@ import { type Script, startThread } from './start-thread.ts';
 /** Records in one buffer. `numbers` has the position of each, and the lengths of its header and its value. */
 export type JoinedRecords = { readonly numbers: string; readonly bytes: Uint8Array<ArrayBuffer> };
 
-/** Fewer records are not worth the way to another thread, and less data is not worth the thread's memory. */
+/** Fewer records are not worth a round trip to the thread, and a smaller store is not worth the thread's memory. */
 export const readAheadMinRecords = 32;
 export const readAheadMinDataBytes = 16 * 1024 * 1024;
 
-/** Beyond so many waiting requests, callers read by themselves. */
+/** With this many requests pending, callers read the records themselves. */
 const requestsMax = 32;
-/** After so many threads in a row have failed without an answer, no other is started. */
+/** After this many threads in a row have failed without an answer, no new thread is started. */
 const failuresMax = 3;
 
 /** Does `Engine.readAhead` in a thread, which starts when it is first needed. Its script answers with a list of `JoinedRecords`. */
@@ -78,7 +78,7 @@ export class ReadThread<Request> {
     return worker;
   }
 
-  /** If the file is the cause, the read that follows reports that. */
+  /** Only warns. If the file is at fault, the caller's own read reports the error. */
   #failed(cause: unknown): void {
     this.#failures += 1;
     const isLasting = this.#failures >= failuresMax;

@@ -3,11 +3,11 @@ import type { Worker } from 'node:worker_threads';
 import { toError } from '@quorate/protocol/internal/realms';
 import { startThread } from './start-thread.ts';
 
-/** Tells which records are wanted: those of the store at an earlier moment. */
+/** Identifies the records to encode: those that the store had at an earlier moment. */
 export type RecordsOfState = {
   /** The store had the records before this position. */
   readonly nextPosition: number;
-  /** If they are as they should be, nothing was removed since then. */
+  /** No record was removed since then if the store has the same compacted revision, and at least this applied index. */
   readonly compactedRevision: number;
   readonly appliedIndex: number;
 };
@@ -17,7 +17,7 @@ export type RecordTask = {
   /** The database file. */
   readonly file: string;
   readonly state: RecordsOfState;
-  /** One number: how many chunks the thread may have sent so far, or a negative one when it must end. */
+  /** A single counter: the total number of chunks that the worker may send. A negative value tells it to stop. */
   readonly allowance: Int32Array<SharedArrayBuffer>;
 };
 
@@ -29,14 +29,14 @@ export type EncodedRecords = {
   readonly lastPosition: number;
 };
 
-/** How many chunks may wait for this thread. */
+/** The maximum number of chunks that wait for the consumer. */
 const waitingMax = 16;
-/** The allowance of a thread that must end. It stays negative if this thread still takes chunks. */
+/** The allowance that stops the worker. It is so low that it stays negative while the consumer takes more chunks. */
 const none = -(2 ** 31);
 
 /**
- * Another thread that reads the records of a database and encodes them for a snapshot. That takes some microseconds a
- * record, for which this thread has better uses.
+ * A worker thread that reads the records of a database and encodes them for a snapshot. That takes some microseconds
+ * per record, which would otherwise be spent on the event loop.
  */
 export class RecordThread {
   /** Resolves when the thread has ended and the file is closed. */
@@ -65,7 +65,8 @@ export class RecordThread {
         resolve();
       });
     });
-    // A thread whose chunks nobody takes must not keep the process alive. A listener for messages would undo this.
+    // A thread whose chunks nobody takes must not keep the process alive. Adding a message listener after `unref` would
+    // undo it.
     worker.unref();
   }
 

@@ -9,7 +9,7 @@ export type CheckpointRequest = 'checkpoint' | 'truncate' | 'close';
 
 /** The answer after the log was copied. */
 export type Checkpointed = {
-  /** The length of the log. */
+  /** The length of the WAL, in pages. */
   readonly logPages: number;
 };
 

@@ -4,30 +4,32 @@ import type { EngineUpkeep } from './engine.ts';
 import type { Checkpointed, CheckpointRequest } from './sqlite-checkpoint-worker.ts';
 import { startThread } from './start-thread.ts';
 
-/** The number of committed bytes between two checkpoints. It is small, because writes to the log wait behind their flushes. */
+/**
+ * The number of bytes committed between two WAL checkpoints. It is small, because writes to the Raft log wait behind a
+ * checkpoint's flush.
+ */
 const checkpointBytes = 1024 * 1024;
-/** The thread is behind if so many bytes are committed during one checkpoint. */
+/** The thread is behind if this many bytes are committed during one checkpoint. */
 const behindBytes = 4 * 1024 * 1024;
-/** By default a log longer than this, 16 MiB, should start again from its beginning. */
+/** By default, a WAL longer than this (16 MiB) should be reset, so that it restarts from its beginning. */
 export const defaultLongLogPages = 2048;
-/** The file of a log that is so many times as long should also be truncated. */
+/** If the WAL is this many times longer than that limit, its file should also be truncated. */
 const veryLongFactor = 4;
-/** After so many threads in a row have died without an answer, no other is started. */
+/** After this many threads in a row have died without an answer, no new thread is started. */
 const deathsMax = 3;
 
 /**
- * The work of the thread. SQLite's log starts again from its beginning only after all of it was copied, which new
- * commits prevent. So a long log is copied in two steps: first while commits continue (`copying`), then the rest while
- * the store postpones its commits (`finishing`). `truncating` shortens the file, which can be long after a snapshot
- * prevented the log from starting again.
+ * What the thread is doing. SQLite resets its WAL only after all of it was copied, which new commits prevent. So a long
+ * WAL is copied in two steps: first while commits continue (`copying`), then the rest while the store postpones its
+ * commits (`finishing`). `truncating` shortens the file, which can be long after a snapshot has prevented a reset.
  */
 type Phase = 'idle' | 'copying' | 'finishing' | 'truncating' | 'over';
 
 /** The connection that commits. */
 export interface CheckpointedConnection {
-  /** Ends an open read transaction, which prevents the log from starting again. */
+  /** Ends an open read transaction, which would prevent a reset of the WAL. */
   endReading(): void;
-  /** Lets commits copy the log from now on, because no thread does. */
+  /** Makes commits do the WAL checkpoints from now on, because no thread does. */
   checkpointInCommits(): void;
   /** Reports a failure that loses no data. */
   warn(warning: Error): void;
@@ -44,7 +46,7 @@ export function mayCheckpointInThread(sqliteVersion: string): boolean {
 
 /**
  * Copies SQLite's write-ahead log into the database file in another thread, which starts when it is first needed. A
- * thread that dies is replaced. If that does not help, commits copy the log.
+ * thread that dies is replaced. If threads keep dying, commits do the checkpoints instead.
  */
 export class SqliteCheckpointer {
   readonly #file: string;
@@ -122,14 +124,14 @@ export class SqliteCheckpointer {
       if (this.#phase === 'over') this.#warn(error, '');
     });
     worker.once('exit', (code) => this.#ended(failure ?? new Error(`it has ended with code ${code}`)));
-    worker.unref(); // A listener for messages would undo this.
+    worker.unref(); // Adding a message listener after this call would undo it.
     return worker;
   }
 
-  /** Nobody may wait any longer for the work of the thread. */
+  /** Handles the exit of the thread. The phase must be reset, so that nobody keeps waiting for its work. */
   #ended(cause: unknown): void {
     if (this.#phase === 'over') return;
-    this.#connection.endReading(); // It may have truncated the log, and then an older transaction cannot write.
+    this.#connection.endReading(); // If the thread has truncated the WAL, an older transaction cannot write.
     this.#worker = null;
     this.#deaths += 1;
     this.#failed(cause, { isFinal: this.#deaths >= deathsMax });
@@ -154,7 +156,7 @@ export class SqliteCheckpointer {
     if (this.#phase === 'over') return;
     this.#deaths = 0;
     const longLogPages = this.#longLogPages;
-    // A short log should go on, because the commit with which it starts again waits for a flush.
+    // Avoid the reset of a short WAL, because the commit that resets it waits for a flush.
     if (this.#phase !== 'copying' || logPages > longLogPages) this.#connection.endReading();
     if (this.#phase === 'copying' && logPages > longLogPages) {
       this.#ask('finishing', 'checkpoint');

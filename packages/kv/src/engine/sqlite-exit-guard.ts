@@ -9,16 +9,19 @@ import { isMainThread } from 'node:worker_threads';
 
 const guarded = new WeakSet<DatabaseSync>();
 
-/** Attaches the database to itself, read-only. Only the last user of a file makes the checkpoint, and SQLite closes this one last. */
+/**
+ * Attaches the database to itself, read-only. Only the last handle to close a file makes the WAL checkpoint. SQLite
+ * closes the attached handle last, and a read-only handle cannot checkpoint.
+ */
 export function guardExit(database: DatabaseSync, file: string): void {
   if (isMainThread) return;
   database.prepare('ATTACH ? AS guard').run(`${pathToFileURL(file).href}?mode=ro`);
-  // A user counts from its first read on.
+  // The attached handle counts as a user of the file only after its first read.
   database.exec('SELECT count(*) FROM guard.sqlite_master');
   guarded.add(database);
 }
 
-/** Closes the database with its checkpoint. */
+/** Detaches the guard and closes the database, so that SQLite makes its final WAL checkpoint. */
 export function closeGuarded(database: DatabaseSync): void {
   try {
     if (!guarded.has(database)) return;

@@ -7,7 +7,7 @@ import type { JoinedRecords } from './read-thread.ts';
 
 export type ReadRequest = { readonly positions: readonly number[]; readonly maxBytes: number };
 
-/** Each statement is a transaction, which keeps SQLite's log from starting again while it lasts. */
+/** Each statement is a read transaction, which prevents a reset of SQLite's WAL while it lasts. */
 const recordsPerStatement = 128;
 /** Of longer records only the first page is read. */
 const recordMaxBytes = 16 * 1024;
@@ -15,7 +15,7 @@ const recordMaxBytes = 16 * 1024;
 assert(parentPort !== null && typeof workerData === 'string', 'this file is the script of a worker');
 const port = parentPort;
 const database = new DatabaseSync(workerData, { readOnly: true, timeout: 5000 });
-// One row for all, because a buffer costs V8 more than SQLite needs for the record in it.
+// Join all records into one row, because allocating a buffer costs V8 more than reading a record costs SQLite.
 const join = database.prepare(`
   SELECT group_concat(concat_ws(',', position, length(header), length(record.value))) AS numbers,
     CAST(group_concat(header || record.value, '') AS BLOB) AS bytes

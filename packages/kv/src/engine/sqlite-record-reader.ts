@@ -9,10 +9,10 @@ const comma = 0x2c;
 const noBytes = new Uint8Array(0);
 
 /**
- * Gives several records as one buffer, because a buffer costs V8 more than SQLite needs for the record in it. Each has
- * its position and the lengths of its header and value, as decimal numbers that end with commas, and then its bytes if
- * it is short. The second column counts the rows that are left out, because damage has made them NULL. With a bare
- * `LIMIT ?`, SQLite would compile the statement again for each use.
+ * Returns several records as one buffer, because allocating a buffer costs V8 more than reading a record costs SQLite.
+ * Each record has its position and the lengths of its header and value, as decimal numbers that end with commas, and
+ * then its bytes if it is short. The second column counts the rows that are left out, because damage has made them
+ * NULL. With a bare `LIMIT ?`, SQLite would compile the statement again for each use.
  */
 const joinRecords = (value: string): string => `
   SELECT CAST(group_concat(bytes, '') AS BLOB), sum(isMissing) FROM (
@@ -31,7 +31,7 @@ export class SqliteRecordReader {
   constructor(database: DatabaseSync, file: string, parts: 'records' | 'headers' = 'records') {
     const value = parts === 'records' ? 'value' : "x''";
     this.#file = file;
-    // Damage may have marked a column as text. Its bytes are what the checksum has seen.
+    // Cast to BLOB, because damage may have turned a column into text. The checksum sees the same raw bytes.
     const readOne = `SELECT CAST(header AS BLOB), CAST(${value} AS BLOB) FROM record WHERE position = ?`;
     this.#readOne = asArrays(database.prepare(readOne));
     this.#join = asArrays(database.prepare(joinRecords(value)));
@@ -42,7 +42,7 @@ export class SqliteRecordReader {
     return row === undefined ? null : { header: row[0], value: row[1] };
   }
 
-  /** The first records from a position on. A long one is read when it is taken, which must be in the same transaction. */
+  /** The first records from a position on. Long records are read lazily, so iterate within the same transaction. */
   *readFrom(first: number, maxRecords: number, end = Infinity): Iterable<PositionedRecord> {
     const row = this.#join.get(first, end, maxRecords);
     const [bytes, missing] = row as unknown as [Uint8Array | null, number | null];

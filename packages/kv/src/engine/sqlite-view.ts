@@ -8,9 +8,8 @@ import { asArrays, SqliteRecordReader } from './sqlite-record-reader.ts';
 const busyTimeoutMs = 5000;
 /** A row that earlier releases wrote to cause a flush. It is not a metadata entry. */
 const syncRowName = 'synced';
-/** Reading less than this takes no longer than the start of a thread. */
+/** Reading fewer records takes no longer than starting a thread. */
 const threadMinRecords = 50_000;
-/** So many records are read at a time. */
 const recordsPerRead = 128;
 
 /** A separate connection whose read transaction sees one state of the database. */

@@ -11,7 +11,7 @@ export type Script =
 /** Node.js would reserve 512 MiB for the code of each thread, which `ulimit` counts. These scripts have little code. */
 const resourceLimits = { codeRangeSizeMb: 16 };
 
-/** Starts a thread. The package `quorate` contains the scripts instead: see release/inlined-files.ts. */
+/** Starts a thread. The bundled package `quorate` has the scripts inlined instead: see release/inlined-files.ts. */
 export function startThread(script: Script, workerData: unknown): Worker {
   // The script has the same type as this file: TypeScript in the repository, JavaScript in a package.
   const file = `../${script}${path.extname(import.meta.filename)}`;

@@ -8,7 +8,7 @@ export type CheckpointEntry = {
   readonly removedRevision: number;
   /** `VersionedMap.deletions` at that time. It is negative if an earlier process began the checkpoint. */
   readonly deletions: number;
-  /** The checksum of the last part, which includes all others. */
+  /** The checksum of the last part, which is chained over all earlier parts. */
   readonly crc: number;
 };
 
@@ -20,7 +20,7 @@ export const checkpointEntryName = 'index-checkpoint';
 const formatVersion = 1;
 const contentBytes = 4 + 4 + 4 * 8;
 
-/** `appliedIndex` and `deletions` are those of the same commit. */
+/** `appliedIndex` and `deletions` are the values at the commit that stores this entry. */
 export function encodeCheckpoint(checkpoint: CheckpointEntry, appliedIndex: number, deletions: number): Fact {
   const content = new Uint8Array(contentBytes);
   const view = new DataView(content.buffer);
@@ -35,8 +35,8 @@ export function encodeCheckpoint(checkpoint: CheckpointEntry, appliedIndex: numb
 
 /**
  * Returns the checkpoint of a store, or null if there is none that this release can use. Every commit writes the
- * metadata entry again. So if it does not have the store's applied index, then a release that does not know it has
- * changed the store.
+ * metadata entry again. So if the entry's applied index differs from the store's, a release without index checkpoints
+ * has changed the store.
  */
 export function decodeCheckpoint(facts: readonly Fact[], appliedIndex: number): CheckpointEntry | null {
   const content = facts.find(({ name }) => name === checkpointEntryName)?.content;

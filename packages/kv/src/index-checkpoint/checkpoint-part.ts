@@ -8,7 +8,7 @@ const crcBytes = 4;
 /** The length of the key, the number of versions, and the lease. */
 const entryBytes = 4 + 4 + 8;
 
-/** A part with its checksum, which includes those of all parts before it. */
+/** A part with its checksum, which is chained over all earlier parts. */
 export type CheckpointPart = { readonly bytes: Uint8Array; readonly crc: number };
 
 /** Writes the entries of a part (DESIGN.md has the layout). An entry has some versions of a key, oldest first. */

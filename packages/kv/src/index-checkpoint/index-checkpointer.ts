@@ -9,25 +9,25 @@ import { PartWriter } from './checkpoint-part.ts';
 
 /** When checkpoints are written, and how. */
 export type CheckpointOptions = {
-  /** A checkpoint is due when a start would read so many records, and a quarter of the index. */
+  /** A checkpoint is due when startup would read at least this many records, and at least a quarter of the index. */
   readonly minRecords: number;
-  /** The most keys that are written at a time, and half of the most versions. */
+  /** The maximum number of keys in one part. A part holds at most twice as many versions. */
   readonly partMaxKeys: number;
 };
 
-/** A start reads so many records in a fifth of a second, and a part is written in one or two milliseconds. */
+/** Startup reads `minRecords` records in a fifth of a second, and writing a part takes one or two milliseconds. */
 export const defaultCheckpointOptions: CheckpointOptions = { minRecords: 50_000, partMaxKeys: 2048 };
 
-/** A checkpoint is due when this part of the index is not in the last one. */
+/** A checkpoint is due when this fraction of the index is missing from the last checkpoint. */
 const outdatedPart = 1 / 4;
-/** A store with time to spare writes one sooner, for a shorter start after a kill. */
+/** A quiet store writes a checkpoint sooner, to restart faster after a kill. */
 const quietOutdatedPart = 1 / 16;
-/** A store is quiet if so many looks in a row have each found at most so many new records. */
+/** A store is quiet if `quietLooks` calls of `look` in a row each found at most `quietMaxRecords` new records. */
 const quietLooks = 16;
 const quietMaxRecords = 16;
-/** A part ends with the key that exceeds this length of all keys together. */
+/** A part ends once the total length of its keys reaches this size. */
 const partMaxKeyBytes = 1024 * 1024;
-/** How many keys may be visited for each one that can be written. Others are newer than the checkpoint. */
+/** How many keys a step may visit per key that fits into a part. Keys newer than the checkpoint are only skipped. */
 const visitsPerKey = 4;
 
 /** A checkpoint that is being written. */
@@ -44,7 +44,8 @@ type Unfinished = IndexCheckpoint & {
  * A checkpoint has all records before a position. A start adds the records after it. Meanwhile compaction may have
  * removed some, and the index then has versions without a record. Nobody reads them, because their revisions are
  * compacted, and the next compaction removes them from the index. There is one exception: if a deletion after the
- * checkpoint is removed, the key would exist again. So that ends the checkpoint, in the same commit.
+ * checkpoint is removed, the key would exist again. So the commit that removes such a deletion also invalidates the
+ * checkpoint.
  */
 export class IndexCheckpointer {
   readonly #file: IndexFile | null;
@@ -75,8 +76,8 @@ export class IndexCheckpointer {
   }
 
   /**
-   * Whether a start would have to read many records, or a file of which compaction has removed the most. `minPart` is the
-   * smallest part of the index that those records must be.
+   * Whether startup would have to read many records, or load a file whose versions are mostly compacted. Those records
+   * must be at least the fraction `minPart` of the index.
    */
   isDue(map: VersionedMap, minPart: number): boolean {
     if (this.#file === null || map.nextPosition < this.#notBefore) return false;
@@ -92,7 +93,7 @@ export class IndexCheckpointer {
 
   /**
    * Begins a checkpoint or writes the next part of it. Returns whether it is finished. It is valid after the next
-   * commit, which must contain `takeMetadata`. An error of the file ends the checkpoint, but does no harm to the store.
+   * commit, which must contain `takeMetadata`. A file error abandons the checkpoint, but does no harm to the store.
    */
   step(map: VersionedMap, removedRevision: number): boolean {
     const file = this.#file;

@@ -27,7 +27,7 @@ export function restoreIndex(view: EngineView, file: IndexFile | null): Restored
     const leases = leasesOf(facts);
     const index = loadCheckpoint(file, checkpoint, leases);
     const versions = index?.versions ?? 0;
-    // If a deletion is missing, a release that does not know the file has removed it.
+    // If a deletion is missing, a release without index checkpoints has removed it.
     if (index !== null && addNewer(view, checkpoint.nextPosition, index, leases) === -checkpoint.deletions) {
       return { index, leases, checkpoint: { ...checkpoint, versions }, isFileDamaged: false };
     }

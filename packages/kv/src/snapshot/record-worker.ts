@@ -21,7 +21,10 @@ function mayContinue(sent: number): boolean {
   }
 }
 
-/** Whether no record was removed since the wanted state. Only compaction does that, or another snapshot. */
+/**
+ * Whether no record was removed since the wanted state. Only a compaction or the installation of a snapshot removes
+ * records.
+ */
 function isUnchanged(): boolean {
   const { appliedIndex, compactedRevision } = decodeState(view.facts());
   return appliedIndex >= state.appliedIndex && compactedRevision === state.compactedRevision;

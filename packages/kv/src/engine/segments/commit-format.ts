@@ -3,13 +3,13 @@ import { crc32 } from 'node:zlib';
 import type { EngineBatch, StoredRecord } from '../engine.ts';
 
 export const headBytes = 24;
-/** A row of the table has the key, or the length of the name, and the length of the item. */
+/** A table row has the item's length, and then a record's position or the length of a metadata entry's name. */
 export const recordRowBytes = 12;
 export const nameRowBytes = 8;
 const itemHeadBytes = 8;
 const noBytes = new Uint8Array(0);
 
-/** What an item is found by: the position of a record, or the name of a metadata entry. */
+/** The key of an item: the position of a record, or the name of a metadata entry. */
 export type ItemKey = number | string;
 
 /** The head of a commit, and its table. */
@@ -24,7 +24,7 @@ export type Commit = {
   readonly table: Buffer;
 };
 
-/** The bytes of a batch in a segment. */
+/** The encoded size of a batch: of its head and table, and of the whole commit. */
 export function lengthsOf({ records, removedPositions, facts, removedFacts }: EngineBatch): {
   table: number;
   whole: number;
@@ -126,7 +126,7 @@ export function forEachRow(
   }
 }
 
-/** The parts of an item are views of `bytes`. Null if the checksum is wrong, as it is for the item of another key. */
+/** Returns header and value as views of `bytes`. Null if the checksum is wrong, also for another key's item. */
 export function decodeItem(
   key: ItemKey,
   bytes: Uint8Array,
@@ -140,7 +140,7 @@ export function decodeItem(
   return { header: bytes.subarray(offset + itemHeadBytes, valueAt), value: bytes.subarray(valueAt, end) };
 }
 
-/** Whether `bytes`, which are all of the commit, have the items that were written with its table. */
+/** Whether `bytes`, the whole commit, contains exactly the items that were written with its table. */
 export function hasAllItems(commit: Commit, bytes: Uint8Array): boolean {
   let [sum, isSound] = [commit.itemsSum, true];
   forEachRow(commit, (key, offset, length) => {

@@ -1,9 +1,9 @@
 /**
- * The directory of an engine, with the rules of durability and the error codes of the log's `FileSystem`. Reads and writes are
- * synchronous and go to the page cache, because those of an `Engine` are.
+ * The directory of an engine, with the same durability rules and error codes as the Raft log's `FileSystem`. Reads and
+ * writes go to the page cache, and are synchronous because the methods of `Engine` are.
  */
 export interface EngineFiles {
-  /** For messages. */
+  /** The path, for error messages. */
   readonly directory: string;
   freeBytes(): number;
   list(): readonly string[];
@@ -16,12 +16,12 @@ export interface EngineFiles {
 }
 
 export interface EngineFile {
-  /** By which another thread can read the file. A simulated one has none. */
+  /** The file descriptor, with which another thread can read the file. A simulated file has none. */
   readonly descriptor?: number;
   size(): number;
-  /** Fills `target`. Returns the number of bytes, which is less only at the end. */
+  /** Fills `target`. Returns the number of bytes read, which is smaller only at the end of the file. */
   read(target: Uint8Array, offset: number): number;
-  /** Writes all of `source`, or throws after any part of it. */
+  /** Writes all of `source`. If it throws, a part may have been written. */
   write(source: Uint8Array, offset: number): void;
   sync(): Promise<void>;
   close(): void;

@@ -6,7 +6,7 @@ import type { CommitListener } from './segment-log.ts';
 export class ItemIndex implements CommitListener {
   readonly records = new RecordLocations();
   readonly metadata = new Map<string, Location>();
-  /** What the live items take with their rows. */
+  /** The size of the live items, including their table rows. */
   liveBytes = 0;
   /** The number of live items in each segment that has any. */
   readonly #counts = new Map<number, number>();

@@ -20,7 +20,7 @@ export function readManifest(files: EngineFiles): Manifest {
     const bytes = Buffer.alloc(file.size());
     const isSound = (): boolean =>
       file.read(bytes, 0) >= 12 && crc32(bytes.subarray(4)) === bytes.readUInt32LE(0);
-    // One wrong read does not show that the disk has wrong bytes.
+    // Read twice: one bad read does not prove that the bytes on disk are damaged.
     if (!isSound() && !isSound())
       throw new EngineError('damaged', `${path} is damaged: its checksum is wrong`, { path });
     if (bytes.readUInt32LE(4) !== formatVersion)

@@ -17,7 +17,7 @@ export function segmentOf(segments: Segments, { segmentId }: Location): Segment 
   return segment;
 }
 
-/** Throws an EngineError. Neighbours share their memory. */
+/** Throws an EngineError. Neighbouring records share one buffer. */
 export function readRecords(
   segments: Segments,
   located: Iterable<Located<number>>,
@@ -25,7 +25,7 @@ export function readRecords(
   return readItems(segments, located, (position, { header, value }) => ({ position, header, value }));
 }
 
-/** Throws an EngineError. Each content is a copy, because tables keep some for long. */
+/** Throws an EngineError. Each content is a copy, because a long-lived view would pin the whole read buffer. */
 export function readMetadata(segments: Segments, located: Iterable<Located<string>>): Fact[] {
   return [...readItems(segments, located, (name, { value }) => ({ name, content: value.slice() }))];
 }

@@ -2,9 +2,9 @@
 export type Location = { readonly segmentId: number; readonly offset: number; readonly length: number };
 
 const chunkPositions = 4096;
-/** V8 takes positions from a table for fractions, whose remainders are slow. */
+/** A mask instead of `%`: V8 treats positions read from a commit table as doubles, for which `%` is slow. */
 const slotMask = chunkPositions - 1;
-/** A row has the position within its chunk, and the three numbers of its location. The length of a removed one is 0. */
+/** A row has the position within its chunk, and the three numbers of its location. Length 0 marks a removed record. */
 const rowWords = 4;
 
 /** The rows of one range of positions, in their order. Only its `owner` may change it. */
@@ -16,13 +16,13 @@ type Chunk = {
   live: number;
 };
 
-/** The locations of all records. Its memory follows their number, however far apart their positions are. */
+/** The locations of all records. Memory use is proportional to their number, however sparse the positions are. */
 export class RecordLocations {
   /** Ascending, and none is empty. */
   #chunks: Chunk[] = [];
   #owner: object = {};
 
-  /** A copy that shares each chunk until that changes. */
+  /** Returns a copy-on-write copy: each chunk is shared until either side changes it. */
   copy(): RecordLocations {
     const copy = new RecordLocations();
     copy.#chunks = this.#chunks.slice();
@@ -85,14 +85,14 @@ export class RecordLocations {
     const found = this.#chunks[index];
     const owner = this.#owner;
     if (found?.number !== number) {
-      // With the size of its predecessor, a chunk without gaps never grows, and so leaves no garbage.
+      // Start with the size of the previous chunk, so that a chunk without gaps never grows and leaves no garbage.
       const rows = new Uint32Array(rowWords * (this.#chunks[index - 1]?.count ?? 1));
       this.#chunks.splice(index, 0, { number, owner, rows, count: 0, live: 0 });
     } else this.#chunks[index] = { ...found, owner, rows: found.rows.slice() };
     return this.#chunks[index] as Chunk;
   }
 
-  /** The index of the first chunk with this number or a higher one. Most calls are for the last. */
+  /** The index of the first chunk with this number or a higher one. Most calls are for the last chunk. */
   #indexOf(number: number): number {
     const chunks = this.#chunks;
     let low = 0;
@@ -107,7 +107,10 @@ export class RecordLocations {
   }
 }
 
-/** The first row with this slot or a higher one. The gaps of the chunk bound the search, so one without gaps needs none. */
+/**
+ * The first row with this slot or a higher one. The number of gaps bounds the binary search, so a chunk without gaps
+ * needs no search.
+ */
 function rowOf({ rows, count }: Chunk, slot: number): number {
   const lastSlot = count === 0 ? -1 : (rows[(count - 1) * rowWords] as number);
   if (slot > lastSlot) return count;

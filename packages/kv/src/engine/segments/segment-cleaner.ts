@@ -5,10 +5,10 @@ import { type Located, readMetadata, readRecords } from './read-items.ts';
 import type { Segment } from './segment.ts';
 import type { SegmentLog } from './segment-log.ts';
 
-/** To look at a dead row takes about as long as to move so many bytes. */
+/** Scanning a dead row takes about as long as moving this many bytes. */
 const rowCostBytes = 12;
 const commitCostBytes = 1024;
-/** To move an item takes some microseconds, however small it is. */
+/** Limits the items per step, because moving one takes some microseconds, however small it is. */
 const stepMaxItems = 1024;
 
 /** Frees the oldest segment in steps, by appending its live items again. */
@@ -24,7 +24,7 @@ export class SegmentCleaner {
   }
 
   /**
-   * Moves about so many bytes, or fewer if the items are small. Returns how much of the budget it has spent. Throws an
+   * Moves about `budgetBytes`, or fewer if the items are small. Returns how much of the budget it has spent. Throws an
    * EngineError, after which it can be called again.
    */
   step(budgetBytes: number): number {
@@ -50,7 +50,7 @@ export class SegmentCleaner {
         deadRows += 1;
         return;
       }
-      // Commits may grow each time that they are moved, unless a step can end within one.
+      // A step must be able to stop inside a commit. Otherwise commits could grow each time they are moved.
       isCut = moved >= budgetBytes || records.length + metadata.length >= stepMaxItems;
       if (isCut) return;
       if (typeof key === 'number') records.push([key, location]);

@@ -18,12 +18,15 @@ const defaultSegmentMinBytes = 4 * 1024 * 1024;
 /** Segments grow with the data, so that few files are open. Offsets have 32 bits. */
 const segmentShare = 1 / 16;
 const segmentMaxBytes = 1024 * 1024 * 1024;
-/** Cleaning begins when the log has so many times the live data, and moves so many bytes for each new one. So it stays below twice. */
+/**
+ * Cleaning begins when the log is `cleanFromRatio` times the live data, and moves `movedPerNewByte` bytes for each new
+ * byte. So the log stays below twice the live data.
+ */
 const cleanFromRatio = 1.5;
 const movedPerNewByte = 4;
-/** So many smallest segments may be unflushed, which bounds what a start must verify. */
+/** Unflushed data is limited to this many minimum-size segments, which bounds what recovery must verify. */
 const unsyncedSegmentsMax = 4;
-/** A defragmentation leaves so much of the disk to the member's writes. */
+/** A defragmentation leaves this much disk space free for the member's writes. */
 const defragmentReserveBytes = 32 * 1024 * 1024;
 
 /** An engine that appends each commit to a file, and finds records by a table in memory. FORMAT.md describes the files. */
@@ -38,7 +41,7 @@ export class SegmentEngine implements Engine {
   readonly #segmentMinBytes: number;
   readonly #readThread: ReadThread<SegmentReadRequest>;
   #warn = (warning: Error): void => process.emitWarning(warning);
-  /** What cleaning has yet to move to keep up with the commits. */
+  /** The bytes that cleaning must still move to keep up with the commits. */
   #owedBytes = 0;
   #closing: Promise<void> | null = null;
 
@@ -89,7 +92,8 @@ export class SegmentEngine implements Engine {
 
   commit(batch: EngineBatch): void {
     this.#log.check();
-    // A start reads every commit. The earlier one with this content becomes durable with the next `sync`, as this one would.
+    // Skip a no-op, because startup reads every commit. The next `sync` makes the earlier commit with the same content
+    // durable, as it would this one.
     if (this.#changesNothing(batch)) return;
     this.#prepareAppend();
     const { length } = this.#log;
@@ -112,7 +116,7 @@ export class SegmentEngine implements Engine {
   }
 
   readAhead(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null {
-    // A caller that wants no bytes will remove the records, for which this engine reads nothing.
+    // With `maxBytes` 0 the caller is about to remove the records, and this engine needs no read for that.
     if (maxBytes === 0 || this.#closing !== null) return null;
     if (positions.length < readAheadMinRecords || this.#index.liveBytes < readAheadMinDataBytes) return null;
     const items: number[] = [];
@@ -151,7 +155,7 @@ export class SegmentEngine implements Engine {
   }
 
   shrink(): boolean {
-    // The view keeps the next segments too, so to clean them would only take more space.
+    // A view that pins a cleaned segment also pins the later ones, so more cleaning would only take more space.
     if (!this.#isWasteful || this.#log.waitsForView) {
       this.#owedBytes = 0;
       return false;
@@ -198,7 +202,7 @@ export class SegmentEngine implements Engine {
       const location = this.#index.locationOf(name);
       if (location === null) return false;
       const bytes = segmentOf(this.#log.segments, location).bytesAt(location.offset, location.length);
-      // The commit replaces an item that is damaged.
+      // A damaged item counts as changed, so that the commit replaces it.
       const stored = decodeItem(name, bytes, 0, bytes.length);
       return stored !== null && Buffer.compare(stored.value, content) === 0;
     });

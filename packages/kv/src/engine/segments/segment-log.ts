@@ -6,7 +6,7 @@ import type { EngineFiles } from './engine-files.ts';
 import { manifestName, readManifest, writeManifest } from './manifest.ts';
 import { Segment, segmentIdsIn, segmentName } from './segment.ts';
 
-/** A larger commit gets memory of its own. */
+/** A larger commit gets a buffer of its own instead of the reused one. */
 const keptBufferMaxBytes = 4 * 1024 * 1024;
 
 /** Is told of each commit in the order of the log, when it is recovered or appended. */
@@ -18,14 +18,14 @@ export interface CommitListener {
 export class SegmentLog {
   /** By id, the oldest first. */
   readonly segments = new Map<number, Segment>();
-  /** The bytes of `segments`, and those appended since a sync was last asked for. */
+  /** The total bytes of `segments`, and the bytes appended since the last request for a sync. */
   length = 0;
   unsyncedBytes = 0;
   readonly #files: EngineFiles;
   readonly #listener: CommitListener;
   /** Null if the next commit begins a segment. */
   #tail: Segment | null = null;
-  /** Files that wait for a manifest without them, or for their views and reads. */
+  /** Segments to delete once the manifest no longer lists them, and no view or read holds them. */
   #retired: Segment[] = [];
   #lastId = 0;
   #link = 0;
@@ -33,7 +33,7 @@ export class SegmentLog {
   #buffer = new Uint8Array(0);
   #syncing: Promise<void> = Promise.resolve();
   #isSyncWaiting = false;
-  /** After a failed flush, nobody knows what the disk has. */
+  /** A failed flush is permanent, because the content of the disk is unknown after it. */
   #failure: EngineError | null = null;
 
   constructor(files: EngineFiles, listener: CommitListener) {
@@ -49,7 +49,7 @@ export class SegmentLog {
     return this.#retired.reduce((sum, { length }) => sum + length, 0);
   }
 
-  /** Whether a view keeps a file that has been cleaned. */
+  /** Whether an open view prevents the deletion of a cleaned segment. */
   get waitsForView(): boolean {
     return this.#retired.some(({ views }) => views > 0);
   }
@@ -69,7 +69,7 @@ export class SegmentLog {
         if (segment.length > 0) this.#add(this.#retired.pop() ?? segment);
       }
       this.#lastId = ids.at(-1) ?? 0;
-      // What follows a torn commit is never overwritten, so that no later commit can be continued by it.
+      // Never overwrite a torn commit: the stale bytes after it could pass for the continuation of a new commit.
       if (this.#tail?.id !== this.#lastId || this.#tail.file.size() > this.#tail.length) this.#tail = null;
     } catch (error) {
       this.closeFiles();
@@ -103,7 +103,10 @@ export class SegmentLog {
     }
   }
 
-  /** Gives up the oldest segment, which must not be the only one. Its removals concern no later segment. */
+  /**
+   * Gives up the oldest segment, which must not be the only one. Its removal rows can be dropped, because they affect
+   * no item in a later segment.
+   */
   retire(segment: Segment): void {
     this.segments.delete(segment.id);
     this.length -= segment.length;
@@ -169,7 +172,7 @@ export class SegmentLog {
       };
       const bytes = read() ?? read();
       if (bytes === null) return;
-      // If a flush of the last process has failed, the page cache has bytes that no later flush would write.
+      // Rewrite the commit: after a failed flush, the page cache may hold bytes that no later flush would write.
       if (mode === 'write') segment.file.write(bytes, segment.length);
       this.#accept(segment, commit);
     }

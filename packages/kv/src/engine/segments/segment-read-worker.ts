@@ -9,7 +9,7 @@ import { decodeItem } from './commit-format.ts';
 /** `items` has four numbers for each record: its position, the descriptor of its file, its offset and its length. */
 export type SegmentReadRequest = { readonly items: readonly number[]; readonly maxBytes: number };
 
-/** Of a longer item only this much is read. */
+/** The read buffer. A longer item is read only in part, and is left out of the answer. */
 const item = new Uint8Array(16 * 1024);
 
 assert(parentPort !== null, 'this file is the script of a worker');

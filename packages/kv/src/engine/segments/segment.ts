@@ -11,7 +11,7 @@ import {
 } from './commit-format.ts';
 import type { EngineFile, EngineFiles } from './engine-files.ts';
 
-/** A start reads so much at a time, which has the table of a large commit, or many small commits. */
+/** Recovery reads this much at a time: enough for the table of a large commit, or for many small commits. */
 const scanBytes = 8 * 1024;
 
 export function segmentName(id: number): string {
@@ -33,7 +33,7 @@ export class Segment {
   /** The end of its last commit, and how much of that is durable. */
   length = 0;
   durableLength = 0;
-  /** The open views and the reads of the thread that need it. A view may last long, but a read does not. */
+  /** The number of open views, and of read-ahead requests, that hold this segment. Only views may last long. */
   views = 0;
   reads = 0;
 
@@ -72,7 +72,10 @@ export class Segment {
     return commit !== null && offset + commit.length <= end ? commit : null;
   }
 
-  /** The commits from the start, up to `end` or the first that is not sound. Each is valid until the next one. */
+  /**
+   * The commits from the start, up to `end` or the first that is not sound. Each commit is valid only until the next is
+   * yielded.
+   */
   *commitsUpTo(end: number): Generator<Commit> {
     const buffer = new Uint8Array(Math.min(scanBytes, end));
     let ahead = buffer.subarray(0, 0);
