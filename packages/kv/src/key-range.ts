@@ -7,7 +7,7 @@ export type Key = string;
 /** The keys from `start` to before `end`, or to the last key if `end` is null. Empty if `end` <= `start`. */
 export type KeyRange = { readonly start: Key; readonly end: Key | null };
 
-/** A list for each length of short keys. To fill it and make a string of it takes half the time that a Buffer needs. */
+/** A scratch array for each length of short key. Building a string from it takes half as long as from a Buffer. */
 const codesByLength = Array.from({ length: 33 }, (_, length) => Array.from({ length }, () => 0));
 
 /** Converts the bytes from `start` to before `end`. */

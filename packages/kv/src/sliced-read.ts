@@ -1,10 +1,12 @@
 /** A read that pauses after each slice of about a millisecond. Call `return` to cancel it. */
 export type SlicedRead<Result> = Generator<undefined, Result, undefined>;
 
-/** Before a pause, a read may say here that it waits for the disk. If it is continued earlier, it reads by itself. */
+/**
+ * Before a pause, a read may set `until` to wait for a prefetch. If it is resumed earlier, it reads the records itself.
+ */
 export type DiskWait = {
   until: Promise<void> | null;
-  /** The positions of the last wait. The next part of a stream does not ask for them again. */
+  /** The positions of the last prefetch. The next part of a stream does not request them again. */
   asked?: ReadonlySet<number>;
 };
 

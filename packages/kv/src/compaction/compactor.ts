@@ -7,9 +7,9 @@ import { closeMaxRecords } from './pace.ts';
 import { RemovalQueue } from './removal-queue.ts';
 import type { RevisionFilter } from './revision-filter.ts';
 
-/** The records and the keys of one step of `skipRemoved`. */
+/** The maximum number of records, and of keys, in one step of `skipRemoved`. */
 const skipStepSize = 256;
-/** To collect so many rows or versions takes about as long as to visit a key. */
+/** Collecting this many rows or versions takes about as long as visiting one key. */
 const itemsPerKey = 8;
 
 /**
@@ -20,7 +20,7 @@ const itemsPerKey = 8;
  * there is another compaction during a walk, another walk follows.
  */
 export class Compactor {
-  /** Those of open snapshots. The walk tells them what it removes. */
+  /** The filters of open snapshots. The walk tells each filter before it removes a version that the filter needs. */
   readonly filters = new Set<RevisionFilter>();
   readonly #map: VersionedMap;
   /** The revision for which the current walk removes records; null between walks. */
@@ -83,13 +83,13 @@ export class Compactor {
   }
 
   /**
-   * Goes to where the walk of an earlier process has stopped: past keys with nothing to remove, and past versions that
-   * only an index checkpoint has brought back. Otherwise a program that runs briefly would repeat the same steps at every
-   * start. Returns the first records that still exist, like `step`.
+   * Fast-forwards to where an earlier process stopped its walk. It skips keys with nothing to remove, and versions from
+   * an index checkpoint whose records are already gone. Otherwise a program that runs briefly would repeat the same
+   * steps at every start. Returns the first records that still exist, like `step`.
    */
   skipRemoved(): number[] {
     const existing: number[] = [];
-    // A few new versions in the first part of each walk must not keep it from the second.
+    // Continue past the first records found, or a few new versions could keep every run from the walk's second part.
     while (!this.isDone && existing.length < closeMaxRecords) {
       const found = this.step(skipStepSize, skipStepSize);
       existing.push(...found.filter((position) => this.#map.recordAt(position) !== null));

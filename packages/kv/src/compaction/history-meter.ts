@@ -3,22 +3,22 @@ import { decodeHeader } from '../mvcc/record.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import { ChangeLog } from '../watch/change-log.ts';
 
-/** What an engine needs for a record besides its bytes, at least. */
+/** The minimum space that an engine needs for a record besides its bytes. */
 const recordOverheadBytes = 8;
-/** The same at most, for short records in full pages. */
+/** The maximum of that overhead, for short records in full pages. */
 const recordOverheadMaxBytes = 24;
-/** An estimate reads so many records. */
+/** The maximum number of records that an estimate samples. */
 const samplesMax = 64;
-/** One call of `measure` ends when it has read so much. */
+/** One call of `measure` ends after reading this many bytes. */
 const sliceMaxBytes = 4 * 1024 * 1024;
 
 /** The limits of one call of `HistoryMeter.measure`. */
 type MeasureLimits = {
   /** The most changes to read. */
   readonly maxChanges: number;
-  /** It stops when it knows of so much history. */
+  /** Measuring stops once this much history is known. */
   readonly enoughBytes: number;
-  /** How exactly it remembers which revision frees how much. It keeps one object for so many bytes. */
+  /** The granularity of `revisionThatFrees`. The meter keeps one object per this many bytes of history. */
   readonly precisionBytes: number;
 };
 
@@ -36,16 +36,16 @@ export class HistoryMeter {
   /** The position of the next change to read, and the revision of the last one that was read. */
   #position = 1;
   #revision = 0;
-  /** The deletions of that revision. Watchers need them until a later revision is compacted. */
+  /** The size of the deletions at `#revision`. Watchers need them until a later revision is compacted. */
   #deletionBytes = 0;
-  /** The position of the first change of a compacted revision. */
+  /** Caches the position of the first change at the compacted revision. */
   #oldest = { revision: 0, position: 1 };
 
   constructor(map: VersionedMap) {
     this.#map = map;
   }
 
-  /** The history that `measure` has found, and that was not compacted at its last call. */
+  /** The size of the history that `measure` has found, less what had been compacted by its last call. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -65,7 +65,7 @@ export class HistoryMeter {
     return nextPosition - this.#oldest.position;
   }
 
-  /** The oldest revision whose compaction frees so many bytes, or all that are known. 0 if none are known. */
+  /** The oldest revision whose compaction frees `bytes`, or else all measured history. 0 if none is measured. */
   revisionThatFrees(bytes: number): number {
     let left = bytes;
     for (const part of this.#parts) {
@@ -129,7 +129,7 @@ export class HistoryMeter {
   #readChange(precisionBytes: number): number {
     const record = this.#map.neededRecordAt(this.#position);
     const { key, modRevision, version } = decodeHeader(record.header);
-    // What a change of the compacted revision has replaced is compacted already.
+    // A version that was replaced at the compacted revision is already compacted.
     const replaces = version !== 1 && modRevision > this.#map.compactedRevision;
     const replaced = replaces ? (this.#map.index.get(key)?.at(modRevision - 1) ?? null) : null;
     const replacedBytes = replaced === null ? 0 : sizeOf(this.#map.neededRecordAt(replaced.position));

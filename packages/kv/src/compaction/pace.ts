@@ -1,8 +1,8 @@
-/** The most keys that compaction may visit in one call, unless it may remove more records. */
+/** The maximum number of keys that one compaction step visits. A step with a higher record limit uses that limit. */
 export const removalMaxKeys = 2048;
 /** The most records that one call of `Store.tidy` removes. */
 export const cleanupMaxRecords = 512;
-/** The same for `close`, so that a program that runs only for a moment makes progress, too. */
+/** The maximum number of records that `Store.close` removes, so that a short-lived program also makes progress. */
 export const closeMaxRecords = 8192;
 
 const removalsPerEntry = 4;

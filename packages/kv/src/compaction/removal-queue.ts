@@ -2,12 +2,12 @@ import type { Engine } from '../engine/engine.ts';
 import type { KeyIndex } from '../index/key-index.ts';
 import { cleanupMaxRecords } from './pace.ts';
 
-/** So many neighbouring positions form a group, within which the order does not matter. */
+/** This many neighbouring positions form a group, within which the order does not matter. */
 const groupPositions = 1024;
 /** The limits of one queue, which then takes about 20 MiB. */
 const versionsMax = 2 ** 21;
 const groupsMax = 2 ** 15;
-/** The most versions of one key, which are collected without a pause. */
+/** The maximum number of versions collected from one key, because a key is collected without a pause. */
 const keyMaxVersions = 2 ** 15;
 /** The engine reads ahead more records than are removed in a tick. */
 const aheadMaxRecords = 6 * cleanupMaxRecords;
@@ -17,8 +17,9 @@ type Groups = Map<number, number[]>;
 type Version = { readonly row: number; readonly position: number };
 
 /**
- * The replaced versions that a compaction removes, roughly in the order of their records. In the order of the keys, the engine
- * would read and write a whole page for each. No key may leave the index while a queue is in use, because rows would move.
+ * The replaced versions that a compaction removes, roughly in the order of their records. In key order, the engine
+ * would read and write a whole page for each record. No key may leave the index while a queue is in use, because rows
+ * would move.
  */
 export class RemovalQueue {
   readonly #index: KeyIndex;
@@ -29,7 +30,7 @@ export class RemovalQueue {
   /** Later rows have keys that are newer than the compaction. */
   readonly #endRow: number;
   #row: number;
-  /** How many versions were collected, taken, passed to the engine, and read by it. */
+  /** How many versions were collected, taken, requested from the engine, and read ahead by the engine. */
   #size = 0;
   #taken = 0;
   #asked = 0;
@@ -65,7 +66,7 @@ export class RemovalQueue {
     return new RemovalQueue(this.#index, this.#revision, this.#row, this.#endRow);
   }
 
-  /** Lets the engine fetch the next records from the disk. Returns false while it lacks those of the next step. */
+  /** Asks the engine to prefetch the next records. Returns false until the records of the next step are fetched. */
   readAhead(engine: Pick<Engine, 'readAhead'>): boolean {
     if (!this.#isComplete) return true;
     for (; this.#asked < this.#taken; this.#asked += 1) this.#toRead.next();
@@ -94,7 +95,7 @@ export class RemovalQueue {
   };
 }
 
-/** Looks at the groups only when it is first asked. The versions of one key come oldest first. */
+/** Lazy: reads the groups only at the first `next`. The versions of one key come oldest first. */
 function* inOrder(groups: Groups): Generator<Version, void> {
   for (const group of Float64Array.from(groups.keys()).sort()) {
     for (const version of groups.get(group) ?? []) {

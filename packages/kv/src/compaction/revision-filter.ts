@@ -1,12 +1,12 @@
 import type { KeyIndex } from '../index/key-index.ts';
 import type { RecordHeader } from '../mvcc/record.ts';
 
-/** So many bits fit into a small integer of V8. */
+/** This many bits fit into a small integer (Smi) of V8. */
 const bitsPerWord = 30;
 
 /**
- * Tells which records a store needs that is compacted at one revision, even after later compactions have removed them
- * from the index. So a snapshot never delays the removal. It remembers at most one position for each key.
+ * Tells which records a store compacted at `revision` needs, even after later compactions have removed them from the
+ * index. So an open snapshot never delays compaction. The filter remembers at most one position for each key.
  */
 export class RevisionFilter {
   readonly revision: number;

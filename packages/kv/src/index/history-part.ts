@@ -3,10 +3,10 @@ import { type AdjacentLists, PackedLists, partRows } from './packed-lists.ts';
 /** The number of elements for one version in a list: the fields of KeyVersion, in their order. */
 export const width = 4;
 
-/** The most replaced versions that wait. It is small, because all move to their lists without a pause. */
+/** The capacity of `ReplacedVersions`. It is small, because a flush moves all versions without a pause. */
 export const waitingMax = 2048;
 
-/** Older versions have numbers of 32 bits, which take half the memory, until one in their part needs more. */
+/** Older versions use 32-bit numbers, which take half the memory, until a number in their part needs more. */
 export type VersionNumbers = Uint32Array | Float64Array;
 export const narrowMax = 2 ** 32 - 1;
 
@@ -18,7 +18,7 @@ function allocateWide(length: number): VersionNumbers {
   return new Float64Array(length);
 }
 
-/** Stands for the older versions of all parts that never had any. It is not changed. */
+/** The shared placeholder for parts that never had an older version. It is never changed. */
 const noOlderVersions = new PackedLists(allocateNarrow);
 
 /** The histories of some rows. */
@@ -87,8 +87,8 @@ export class HistoryPart {
 }
 
 /**
- * Replaced versions on their way to the lists of their rows. Each list is at another address in memory, for which a single
- * put would wait. In a loop over many, the processor waits for several addresses at once.
+ * Buffers replaced versions before they move to the lists of their rows. The lists are scattered in memory, so each put
+ * would stall on a cache miss. In a loop over many versions, the processor overlaps the misses.
  */
 export class ReplacedVersions {
   /** The number of replaced versions, here and in the lists. */

@@ -29,7 +29,7 @@ export class IndexLoader {
   #olderEnd = 0;
   readonly #olderEnds = new Int32Array(partRows);
 
-  /** Must be called before keys and versions of so many bytes are added. */
+  /** Must be called before adding keys and versions with a total size of `bytes`. */
   reserve(bytes: number): void {
     if (this.#keyEnd + bytes > this.#keyBytes.length) {
       const larger = new Uint8Array(2 * (this.#keyEnd + bytes));

@@ -36,7 +36,7 @@ export class HistoryTable {
     return new KeyHistory(this.#parts[row >>> partBits] as HistoryPart, row);
   }
 
-  /** Whether the key of a row has changed since a revision. This and the next one create no object. */
+  /** Whether the key of a row has changed since a revision. Like `isDeleted`, it allocates nothing. */
   isNewerThan(row: number, revision: number): boolean {
     const { newest } = this.#parts[row >>> partBits] as HistoryPart;
     return (newest[(row & (partRows - 1)) * width] as number) > revision;
@@ -81,7 +81,7 @@ export class HistoryTable {
 
 /**
  * All versions of one key that are still in the store. The object is only a view of the table with the data, so it may
- * be created for each use. It is also the newest KeyVersion, which changes with the next version.
+ * be created for each use. It also acts as the newest KeyVersion, so its fields change when a version is appended.
  */
 export class KeyHistory implements KeyVersion {
   readonly row: number;

@@ -28,7 +28,6 @@ export class KeyIndexBuilder {
     return true;
   }
 
-  /** Builds the index. */
   build(): KeyIndex {
     return readAtOnce(this.buildInSteps());
   }

@@ -15,8 +15,8 @@ export class KeyList {
   }
 
   /**
-   * Negative if the key of a row is less than `key`, 0 if they are equal, and positive otherwise. The magnitude is one more
-   * than the number of bytes with which both begin. The caller may know that there are `equalBytes` of them.
+   * Negative if the key of a row is less than `key`, 0 if they are equal, and positive otherwise. The magnitude is one
+   * more than the length of their common prefix. The first `equalBytes` bytes are assumed to be equal.
    */
   compare(row: number, key: Key, equalBytes = 0): number {
     const part = this.#partOf(row);
@@ -40,7 +40,7 @@ export class KeyList {
     return at < part.endOf(slot) ? (part.itemsOf(slot)[at] as number) : -1;
   }
 
-  /** The number of bytes with which the keys of two rows begin, up to `maxBytes`. There must be `equalBytes` at least. */
+  /** The length of the common prefix of two rows' keys, up to `maxBytes`. It must be at least `equalBytes`. */
   commonBytes(row: number, other: number, equalBytes: number, maxBytes: number): number {
     const part = this.#partOf(row);
     const otherPart = this.#partOf(other);

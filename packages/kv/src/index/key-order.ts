@@ -5,7 +5,7 @@ import { RowBlock } from './row-block.ts';
 
 /** The most rows of a block. Larger blocks need fewer objects, and smaller ones move fewer rows on insertion. */
 const blockMaxRows = 256;
-/** A read skips so many blocks in one step if all their keys are deleted. */
+/** A read skips this many blocks in one step if all their keys are deleted. */
 const groupBlocks = 64;
 /** A copy of this array has no spare room, unlike one that has grown. */
 const firstRows = Array.from({ length: blockMaxRows }, (_, row) => row);
@@ -15,7 +15,7 @@ export class KeyOrder {
   readonly #keys: KeyTable;
   readonly #histories: HistoryTable;
   readonly #blocks: RowBlock[] = [];
-  /** The highest `emptySince` in each group of blocks. A change forgets it, and the next read that needs it computes it. */
+  /** The highest `emptySince` in each group of blocks. A change clears the value, and a read recomputes it. */
   readonly #groupsEmptySince: (number | undefined)[] = [];
   #lastLocated = 0;
 
@@ -106,7 +106,7 @@ export class KeyOrder {
     }
   }
 
-  /** The index of the first block from `start` on that may have had a key at a revision, or one beyond the blocks. */
+  /** The index of the first block from `start` on that may have had a key at `revision`, or an index past the end. */
   #skipEmpty(start: number, revision: number): number {
     let index = start;
     while (index < this.#blocks.length && (this.#blocks[index] as RowBlock).emptySince <= revision) {
@@ -157,8 +157,8 @@ export class KeyOrder {
   }
 
   /**
-   * The index of the first of some sorted rows whose key is not less than `key`. Keys often have long prefixes. What the keys
-   * at both bounds have in common with `key` is also in all keys between them, and is not compared again.
+   * The index of the first of some sorted rows whose key is not less than `key`. Keys often have long prefixes. A
+   * prefix that `key` shares with both bounds is also shared by all keys between them, so it is not compared again.
    */
   #search(key: Key, count: number, rowAt: (index: number) => number): number {
     let low = 0;

@@ -4,12 +4,12 @@ import { type Key, toKey } from '../key-range.ts';
 /** A power of two. The lowest bits of a hash select the shard, the next ones the slot. */
 const shardCount = 256;
 const shardBits = 8;
-/** Up to so many keys one shard is enough. It needs far fewer lines of the processor's cache than many small ones. */
+/** Up to this many keys, one shard is enough. It takes far fewer cache lines than many small shards. */
 const singleShardMaxKeys = 8192;
 const slotsMin = 8;
 /** The hash of an empty slot, which no key has. */
 const free = 0;
-/** Among a million ordinary keys none is this far from its first slot. */
+/** Among a million ordinary keys none is this far from its home slot. */
 const defaultReach = 256;
 const noSlot = -1;
 const fnvOffset = 0x811c9dc5 | 0;
@@ -44,7 +44,7 @@ export class KeyTable {
     return table;
   }
 
-  /** `reach` is the number of slots, from its first one on, in which an entry may be. */
+  /** `reach` is the maximum probe length: an entry is within this many slots of its home slot. */
   constructor(reach = defaultReach, keys = new KeyList()) {
     this.#reach = reach;
     this.#keys = keys;
@@ -126,7 +126,7 @@ export class KeyTable {
  * A hash table with open addressing and linear probing. An entry is in the first slot that was free, starting at its
  * home slot, and there is no free slot between them. At most three quarters of the slots are used.
  *
- * An attacker could choose keys with close hashes, so that each look-up visits a long row of slots. So entries that
+ * An attacker could choose keys with close hashes, so that each look-up probes a long run of slots. So entries that
  * find no slot within reach are in a Map, whose hashes are unpredictable. There are normally very few.
  */
 class Shard {
@@ -173,7 +173,7 @@ class Shard {
     else this.#addToOverflow(key, row);
   }
 
-  /** Moves later entries up, as if the removed one had never existed. */
+  /** Backward-shift deletion: later entries move up, as if the removed entry had never existed. */
   remove(key: Key, hash: number): number {
     let gap = this.#slotOf(key, hash);
     if (!this.#isTaken(gap)) {
@@ -255,7 +255,7 @@ class Shard {
     this.#rebuild(this.#slots, (this.#mask + 1) * factor);
   }
 
-  /** Replaces the slots by so many new ones, with the entries of `old`. */
+  /** Replaces the table by one with `slots` slots, and inserts the entries of `old`. */
   #rebuild(old: Int32Array, slots: number): void {
     this.#slots = new Int32Array(2 * slots);
     this.#mask = slots - 1;

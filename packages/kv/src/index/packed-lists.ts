@@ -2,7 +2,7 @@
 export const partRows = 4096;
 export const partBits = 12;
 
-/** Frees the parts that so many rows do not need. One spare part stays, because the number may rise again at once. */
+/** Frees the parts that `rows` rows do not need. One spare part stays, because the table may grow again at once. */
 export function trimParts(parts: unknown[], rows: number): void {
   const kept = Math.ceil(rows / partRows) + 1;
   if (parts.length > kept) parts.length = kept;
@@ -26,7 +26,7 @@ export class PackedLists<Items extends Uint8Array | Uint32Array | Float64Array> 
   #allocate: (length: number) => Items;
   readonly #bounds = new Int32Array(partRows * boundsWidth);
   #shared: Items;
-  /** How much of the shared array was given out, and how much of that still belongs to a list. */
+  /** How much of the shared array was allocated to lists, and how much of that is still in use. */
   #used = 0;
   #live = 0;
   /** The arrays of long lists, by row. Null until there is one. */
@@ -146,7 +146,7 @@ export class PackedLists<Items extends Uint8Array | Uint32Array | Float64Array> 
     this.#bounds[row * boundsWidth + 2] = start + room;
   }
 
-  /** Moves a list to where there is room for so many items. */
+  /** Moves a list to a place with capacity for `room` items. */
   #move(row: number, room: number): void {
     const isShort = room * this.#shared.BYTES_PER_ELEMENT <= sharingMaxBytes;
     if (isShort && this.#used + room > this.#shared.length) this.#repack(room);

@@ -1,11 +1,11 @@
 import type { HistoryTable } from './key-history.ts';
 
-/** Neighbouring rows of a KeyOrder. It knows which of their keys exist, so that reads need not look at the others. */
+/** Neighbouring rows of a KeyOrder. It knows which of their keys exist, so that reads can skip deleted keys. */
 export class RowBlock {
   readonly rows: number[];
   /** The rows whose keys exist, in order. It is the array `rows` itself until a key is deleted. */
   #existing: number[];
-  /** No key of the other rows existed at this revision or later. */
+  /** None of the deleted keys existed at this revision or later. */
   #lastDeletion = 0;
 
   constructor(rows: number[], histories: HistoryTable) {
@@ -52,7 +52,7 @@ export class RowBlock {
     this.#lastDeletion = Math.max(this.#lastDeletion, revision);
   }
 
-  /** Puts another row in the place of a row, or none. */
+  /** Replaces `row` by `other`, or removes it if `other` is undefined. */
   replace(row: number, other?: number): void {
     replaceIn(this.rows, row, other);
     if (!this.isAllExisting) replaceIn(this.#existing, row, other);

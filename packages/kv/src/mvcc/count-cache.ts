@@ -4,7 +4,7 @@ import type { SlicedRead } from '../sliced-read.ts';
 /** Counts the keys of a range that existed at a revision. */
 export interface KeyCounter {
   count(range: KeyRange, revision: number): SlicedRead<number>;
-  /** Null if that takes more than a slice. */
+  /** Like `count`, without a pause. Null if counting takes more than a slice. */
   countFew(range: KeyRange, revision: number): number | null;
 }
 
@@ -13,21 +13,24 @@ type KnownCount = KeyRange & { readonly revision: number; readonly count: number
 /** The most counts that are kept, and the most bytes in the two keys of each. */
 const countsMax = 256;
 const keysMaxBytes = 4096;
-/** Fewer keys are counted in some microseconds, and their counts would displace those of long lists. */
+/** Smaller counts are not cached: they take only microseconds, and would evict the counts of long lists. */
 const countMin = 256;
 
 /**
  * The numbers of keys in ranges that were counted lately.
  *
- * Each page of a list says how many keys follow. If each counted them, ten times the keys would take a hundred times as
- * long. But the pages have the same revision and the same end, so it is enough to count the keys between the start of one
- * and that of a later one. They need not be neighbours: clients send their requests to the members in turn.
+ * Each page of a list says how many keys follow. Counting them for every page would take quadratic time. But the pages
+ * have the same revision and the same end, so it is enough to count the keys between the start of a cached page and
+ * that of a later page. The pages need not be consecutive: clients send their requests to the members in turn.
  */
 export class CountCache {
   /** The oldest first. */
   readonly #known: KnownCount[] = [];
 
-  /** Counts a range that is not empty. The revision must be complete: a command that makes it must not use this. */
+  /**
+   * Counts a range that is not empty. The revision must be complete, so a command must not count at the revision that
+   * it is writing.
+   */
   *count(counter: KeyCounter, range: KeyRange, revision: number): SlicedRead<number> {
     const { start, end } = range;
     const count = this.#derive(counter, range, revision) ?? (yield* counter.count(range, revision));

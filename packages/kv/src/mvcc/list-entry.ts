@@ -1,5 +1,5 @@
-// A list entry is a KeyValue as it stands in an encoded RangeResponse: the tag of `kvs`, a length, and the fields. The bytes
-// are those of the generated codec, so entries that lie one behind the other are a piece of an answer.
+// A list entry is a KeyValue as it stands in an encoded RangeResponse: the tag of `kvs`, a length, and the fields. The
+// bytes are those of the generated codec, so consecutive entries form a piece of an answer.
 import type { StoredRecord } from '../engine/engine.ts';
 import { flagLease, leaseOf, varintBytes, writeVarint } from './record.ts';
 
@@ -92,7 +92,7 @@ export function entryAt(memory: Uint8Array, start: number): ListEntry {
   return { memory, start, keyStart, keyEnd, valueStart, valueEnd, end };
 }
 
-/** Has room for a lease, which is converted in two halves because arithmetic with bigints is slow. */
+/** Scratch space for a lease id, which is converted in two 32-bit halves because bigint arithmetic is slow. */
 const leaseView = new DataView(new ArrayBuffer(8));
 
 export function leaseOfEntry({ memory, valueEnd, end }: ListEntry): bigint {
@@ -130,7 +130,7 @@ function copy(from: Uint8Array, start: number, end: number, to: Uint8Array, at: 
   return at + length;
 }
 
-/** Protobuf leaves out a field whose number or length is 0. */
+/** Protobuf omits a field whose value or length is 0. */
 function fieldBytes(value: number): number {
   return value === 0 ? 0 : 1 + varintBytes(value);
 }

@@ -27,7 +27,7 @@ export class RecordCache {
     return old;
   }
 
-  /** Records of a position never change. */
+  /** A cached record never becomes stale, because the record at a position never changes. */
   add(position: number, record: StoredRecord): void {
     const bytes = record.header.length + record.value.length + entryOverheadBytes;
     if (bytes > this.#generationBytes) return;

@@ -23,7 +23,7 @@ export class AnswerMemory {
     this.#heldBytes += bytes;
   }
 
-  /** Whether the answers besides the one that may be large have taken all of their memory. */
+  /** Whether the answers, apart from the one that is allowed to be large, exceed their shared limit. */
   get isFull(): boolean {
     return this.#heldBytes - (this.#largest?.heldBytes ?? 0) > this.#sharedMaxBytes;
   }

@@ -98,7 +98,7 @@ function previewOf(
   return { beginning, size: value.length, lease };
 }
 
-/** The part of a key that names its folder, or null. Separators that follow the prefix belong to the name. */
+/** The part of a key that names its folder, or null. Separators directly after the prefix are part of the name. */
 export function folderOf(key: Key, separator: Key, prefixLength: number): Key | null {
   if (separator === '') return null;
   let start = prefixLength;

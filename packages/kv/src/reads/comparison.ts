@@ -13,7 +13,7 @@ const noBytes = new Uint8Array(0);
 
 /**
  * Whether a comparison holds for a key, or for every key of a range. If there is no key, its numbers count as zero, but
- * comparisons of its value never hold. With `count`, that must also be the number of keys.
+ * comparisons of its value never hold. If the comparison has a `count`, the number of keys must also equal it.
  */
 export function* holds(reader: Reader, compare: Compare): SlicedRead<boolean> {
   if (isSingleKey(compare.rangeEnd)) {

@@ -15,7 +15,7 @@ export class EncodedList {
   #memory: Uint8Array = noBytes;
   #start = 0;
   #end = 0;
-  /** Has the entries that are in no cache. */
+  /** The buffer for entries that are not cached. */
   #buffer: Uint8Array = noBytes;
   #bufferEnd = 0;
 
@@ -47,7 +47,7 @@ export class EncodedList {
     this.#end = end;
   }
 
-  /** Returns the parts. They may lie in the cache for lists, so do not change them. */
+  /** Returns the parts. They may be views of the ListCache, so do not change them. */
   finish(): readonly Uint8Array[] {
     this.#endPart();
     return this.#parts;

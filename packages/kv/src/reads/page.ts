@@ -12,7 +12,7 @@ export type PageBounds = {
   readonly afterPosition: number;
   /** The page ends with the key that reaches this size. */
   readonly maxBytes: number;
-  /** The size of a key and its value in the caller's format. A read that starts again asks again. */
+  /** The size of a key and its value in the caller's format. A restarted read calls it again for the same keys. */
   readonly bytesOf: (entry: KeyValue) => number;
 };
 
@@ -21,8 +21,8 @@ export type Page = {
   readonly kvs: KeyValue[];
   readonly more: boolean;
   /**
-   * The position of the last key's record, or 0 without keys. It is a short name for a key of any length, because all members
-   * give a record the same position, and keep it for as long as the page's revision can be read.
+   * The position of the last key's record, or 0 without keys. It serves as a short cursor for a key of any length,
+   * because all members give a record the same position, and keep it for as long as the page's revision can be read.
    */
   readonly lastPosition: number;
 };
@@ -59,7 +59,10 @@ export function* readPage(
   return { header, kvs, more: next !== null, lastPosition };
 }
 
-/** The position is untrusted input. Null tells nothing about a record outside of the range, which the user may not read. */
+/**
+ * The position is untrusted input. Every invalid position gives the same null, which reveals nothing about records
+ * outside the range. The user may not be allowed to read those.
+ */
 function rangeAfter(
   reader: Reader,
   { start, end }: KeyRange,

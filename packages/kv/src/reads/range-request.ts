@@ -20,7 +20,7 @@ export function directionOf(request: RangeRequest): 1 | -1 {
   return request.sortOrder === SortOrder.DESCEND ? -1 : 1;
 }
 
-/** Whether the answer has all keys of the range, apart from the limit. */
+/** Whether the request has no revision filter, so that only its limit can exclude keys of the range. */
 export function isUnbounded(request: RangeRequest): boolean {
   return (
     request.minModRevision === 0 &&

@@ -7,7 +7,7 @@ import type { SlicedRead } from '../sliced-read.ts';
 import { sortInSlices } from './sliced-sort.ts';
 
 const noBytes = new Uint8Array(0);
-/** How much more than the answer is collected before the surplus is sorted out. */
+/** How many bytes of extra candidates are collected before they are sorted and trimmed to the limit. */
 const surplusMaxBytes = 4 * 1024 * 1024;
 
 /** The memory for a candidate without its record. */

@@ -10,13 +10,15 @@ import { afterPrefix, folderOf } from './browse.ts';
 
 const defaultLimit = 20;
 const limitMax = 1_000;
-/** Keys can be very long. Rows beyond so many bytes of names go into the rest. */
+/** Keys can be very long. If the row names exceed this size, the smallest rows are summed into `rest`. */
 const namesMaxBytes = 2 * 1024 * 1024;
-/** A slice reads so many bytes, which takes about a millisecond. Each key and each record counts as `itemBytes` more. */
+/**
+ * A slice reads this many bytes, which takes about a millisecond. Each key and each record counts as `itemBytes` more.
+ */
 const sliceMaxBytes = 1024 * 1024;
 const itemBytes = 2 * 1024;
 
-/** Writes are counted after `revision`, which was the latest `windowMs` ago. */
+/** Writes after `revision` are counted. It was the current revision `windowMs` ago. */
 export type WriteWindow = { readonly revision: number; readonly windowMs: number };
 
 /** Tells what a store has besides its map, and the size that counts toward its quota. */
@@ -29,11 +31,11 @@ type Sum = Pick<UsageRow, 'keys' | 'liveBytes' | 'historyBytes' | 'writes'>;
 type Row = Sum & { readonly name: Key; readonly isKey: boolean };
 
 /**
- * Measures what fills the store: see browse.proto. The keys of a row are adjacent, so only the current row and the largest
- * ones are in memory.
+ * Measures what fills the store: see browse.proto. The keys of a row are adjacent, so only the current row and the
+ * largest ones are in memory.
  *
- * It takes each key as it is when its turn comes. A read of one revision would have to start again after each compaction,
- * and might never end in a store that is at its quota.
+ * It sees each key's latest state when it reaches that key. A read of one revision would have to start again after each
+ * compaction, and might never end in a store that is at its quota.
  */
 export function* measureUsage(
   map: VersionedMap,
@@ -78,7 +80,7 @@ class VersionWalk {
   readonly #writesAfter: number;
   readonly #writesUntil: number;
   #sliceBytes = 0;
-  /** The key of the last pause, whose versions from this revision on are counted. */
+  /** The key at which the walk paused. Its versions from `revision` on are already counted. */
   #unfinished: { readonly key: Key; readonly revision: number } | null = null;
 
   constructor(map: VersionedMap, rows: LargestRows, writesAfter: number) {
@@ -107,7 +109,7 @@ class VersionWalk {
     if (isNewest && this.#sliceBytes >= sliceMaxBytes) return false;
     this.#sliceBytes += itemBytes + key.length;
     for (let version = history.before(before); version !== null; version = history.before(before)) {
-      // What is compacted may still wait for its removal.
+      // Compacted versions may still be in the index, awaiting removal.
       if (!history.isNeeded(version.modRevision, compactedRevision)) break;
       if (!isNewest && this.#sliceBytes >= sliceMaxBytes) {
         this.#unfinished = { key, revision: before };
@@ -134,7 +136,7 @@ class VersionWalk {
   }
 }
 
-/** Keeps the largest rows of keys that come in their order, and sums the others. */
+/** Groups keys into rows, keeps the largest rows, and sums up the rest. The keys must arrive in order. */
 class LargestRows {
   readonly #prefixLength: number;
   readonly #separator: Key;
