@@ -17,13 +17,13 @@ export class CommandAnswer {
   readonly reader: Reader;
   readonly #heldBeforeBytes: number;
   readonly #keptMaxBytes: number;
-  /** Reads what is kept. All members read and count the same. Null until it is needed. */
+  /** Reads the answer that the client session keeps, with the same limit on every member. Null until needed. */
   #keeper: Reader | null = null;
   #isKept: boolean;
   #isBuilt: boolean;
   #isLost = false;
 
-  /** `keptMaxBytes` is the most memory for the data in an answer that is kept, or 0 if none is. */
+  /** `keptMaxBytes` limits the data of an answer that the client session keeps. It is 0 if no answer is kept. */
   constructor(reader: Reader, isAwaited: boolean, keptMaxBytes: number) {
     this.reader = reader;
     this.#heldBeforeBytes = reader.heldBytes;

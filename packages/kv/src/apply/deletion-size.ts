@@ -14,7 +14,7 @@ export function deletionSize(map: VersionedMap, body: CommandBody, max: number):
       if (size <= max)
         size += isSingleKey(rangeEnd) ? 1 : map.index.sizeOf(toKeyRange(key, rangeEnd), max - size);
     },
-    // A lease without keys is work, too.
+    // Ending a lease counts as at least one key, even if the lease has none.
     endLease: (id) => {
       if (size <= max) size += Math.max(1, map.leases.get(id)?.keys.size ?? 0);
     },

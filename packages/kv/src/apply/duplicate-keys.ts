@@ -60,10 +60,10 @@ function changesOf(operations: readonly RequestOp[]): Changes {
   return { puts: keys, deletes: deletes.map(({ range }) => range) };
 }
 
-/** The keys that may be in other slots than their own, for each key. More are there only if somebody has chosen them. */
+/** The average number of probes allowed per key before the check falls back to a Set. Only crafted keys need more. */
 const stepsPerKey = 8;
 
-/** A Set takes several times as long for keys that are new strings, because V8 adds each to a global table. */
+/** Uses its own hash table: a Set is several times slower for new strings, because V8 interns each of them. */
 function hasDuplicates(keys: readonly Key[]): boolean {
   const slots = new Int32Array(2 ** Math.ceil(Math.log2(2 * keys.length + 1)));
   const mask = slots.length - 1;

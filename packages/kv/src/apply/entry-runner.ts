@@ -10,7 +10,6 @@ import { Executor, type StoreTables } from './executor.ts';
 /** The most memory for the answers of one slice. */
 const answersMaxBytes = 128 * 1024 * 1024;
 
-/** A log entry. */
 type EntryId = { readonly index: number; readonly term: number };
 
 /** An entry that deletes more keys than one slice may. */
@@ -21,8 +20,8 @@ type LargeEntry = EntryId &
   };
 
 /**
- * Executes log entries in their order, a slice at a time. A slice has either whole entries, which together delete few keys,
- * or a part of one *large* entry. Slices do not change what the entries do, so members may differ in them.
+ * Executes log entries in their order, a slice at a time. A slice has either whole entries, which together delete few
+ * keys, or a part of one *large* entry. Slicing does not change what the entries do, so members may slice differently.
  */
 export class EntryRunner {
   readonly executor: Executor;

@@ -6,7 +6,7 @@ import { StoreError } from '../store-error.ts';
 /** What an increment will write. `grantsLease`: the lease must be granted first. */
 export type Sum = IncrementResponse & { readonly grantsLease: boolean };
 
-/** A longer value is not looked at. The longest number of 64 bits has 20 characters. */
+/** A longer value is refused without parsing. The longest 64-bit number has 20 characters. */
 const numberMaxBytes = 32;
 
 /** Changes nothing. Throws `not-a-number`, `overflow` or `out-of-bounds`. */
@@ -20,7 +20,7 @@ export function sumOf(map: VersionedMap, request: IncrementRequest): Sum {
     throw new StoreError('overflow');
   }
   if (value < (request.min ?? value) || value > (request.max ?? value)) throw new StoreError('out-of-bounds');
-  // Only the increment that creates the key sets its time, so later ones do not prolong it.
+  // Only the increment that creates the key sets its TTL, so later increments do not extend it.
   const grantsLease = found === null && request.ttl > 0;
   return { value, lease: grantsLease ? request.lease : (found?.lease ?? 0n), grantsLease };
 }
@@ -40,6 +40,6 @@ export function executeIncrement(
 function numberIn(value: Uint8Array): number {
   const text = value.length > numberMaxBytes ? '' : toKey(value);
   if (!/^-?\d+$/.test(text)) throw new StoreError('not-a-number');
-  // Adding 0 makes 0 of "-0".
+  // Adding 0 turns -0 into 0.
   return Number(text) + 0;
 }

@@ -26,7 +26,7 @@ export function executeGrant(map: VersionedMap, { ID, TTL, forKeys }: LeaseGrant
 /**
  * Ends a lease and deletes its keys, in order and in one revision. Throws `lease-not-found`.
  *
- * A leader's decision that a lease has expired counts only in the log of the leader's own term. Otherwise a deposed
+ * A leader's decision that a lease has expired takes effect only in an entry of that leader's term. Otherwise a deposed
  * leader's decision, which is proposed again to the new leader, could end a lease that was renewed since.
  */
 export function* executeRevoke(
@@ -67,8 +67,8 @@ function* endLease(map: VersionedMap, lease: Lease): SlicedRead<void> {
 }
 
 /**
- * Stores the remaining times of leases. They count only in the log of the leader's own term, because the leases may
- * have been renewed since a deposed leader measured them.
+ * Stores the remaining times of leases. A leader's checkpoint takes effect only in an entry of that leader's term,
+ * because the leases may have been renewed since a deposed leader measured them.
  */
 export function executeLeaseCheckpoint(map: VersionedMap, checkpoint: CheckpointLeases, term: number): void {
   if (checkpoint.term === term) {

@@ -82,7 +82,7 @@ function* decide(reader: Reader, request: TxnRequest): SlicedRead<Plan> {
 /** The sums of the increments, in their order, the leases that will be granted, and the step that was checked last. */
 type Checked = { readonly sums: Sum[]; readonly newLeases: bigint[]; latest: Step | null };
 
-/** No operation changes the key of an increment before it, because a transaction changes a key only once. */
+/** Sums can be computed up front: a transaction changes a key only once, so no earlier operation affects them. */
 function check(map: VersionedMap, plan: Plan, checked: Checked): void {
   for (const step of plan.steps) {
     checked.latest = step;

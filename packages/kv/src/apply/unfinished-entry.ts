@@ -6,8 +6,9 @@ import { decodeState, encodeState, isUnfinished } from '../store-state.ts';
 const removalMaxRecords = 4096;
 
 /**
- * Removes the records of an entry that was being applied in slices when the member stopped. The engine then has the state
- * before that entry, and the log supplies it again. A crash in between does no harm, because the mark is removed last.
+ * Removes the records of an entry that was being applied in slices when the member stopped. The engine then has the
+ * state before that entry, and the log supplies it again. A crash during the removal does no harm, because the mark of
+ * the unfinished entry is cleared last.
  */
 export function* discardUnfinishedEntry(engine: Engine): SlicedRead<void> {
   const view = engine.openView();

@@ -64,7 +64,7 @@ export function validateCommand(body: CommandBody): void {
   }
 }
 
-/** Whether the command may need more space, so that it is refused without space. */
+/** Whether the command may need more space, and so must be refused when the store has none left. */
 export function takesSpace(body: CommandBody): boolean {
   switch (body.$case) {
     case 'put':
@@ -128,8 +128,8 @@ const transactionMaxDepth = 128;
 
 /**
  * Throws `too-many-operations` if a transaction has more than `max` comparisons or operations in one of its lists, or
- * is nested too deeply. A nested transaction may have only the rest of `max`. Members may have different limits, so
- * this is checked when a transaction is proposed, not when it is applied.
+ * is nested too deeply. A nested transaction gets only what its parent leaves of `max`. Members may have different
+ * limits, so this is checked when a transaction is proposed, not when it is applied.
  */
 export function limitOperations(request: TxnRequest, max: number, maxDepth = transactionMaxDepth): void {
   const count = Math.max(request.compare.length, request.success.length, request.failure.length);
@@ -143,7 +143,10 @@ export function limitOperations(request: TxnRequest, max: number, maxDepth = tra
   }
 }
 
-/** Whether the transaction cannot change anything, whatever the results of its comparisons. A turn must reach all members. */
+/**
+ * Whether the transaction cannot change anything, whatever the results of its comparisons. A transaction with a `turn`
+ * is never read-only, because all members must apply the turn.
+ */
 export function isReadOnlyTransaction(request: TxnRequest): boolean {
   if (request.turn !== undefined) return false;
   return everyOperation(
@@ -214,7 +217,7 @@ function validatePut(request: PutRequest): void {
   }
 }
 
-/** The proposing member chooses the id, and raises the TTL to the minimum. */
+/** The proposing member has already chosen the lease id, and raised the TTL to the minimum. */
 function validateNewLease({ ttl, lease }: ExtensionOperation): void {
   validateTtl(ttl);
   if (ttl <= 0 || lease === 0n) throw new StoreError('lease-not-found');

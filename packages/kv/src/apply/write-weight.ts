@@ -18,8 +18,8 @@ export type CommandReads = {
 const singleKeysMax = 16;
 
 /**
- * Returns the reads whose cost must be checked before the command is proposed, or null if they are few. Every member
- * executes a command without a pause, and again after a restart.
+ * Returns the reads whose cost must be checked before the command is proposed, or null if they are few. The cost
+ * matters because every member executes these reads without a pause, and again after a restart.
  */
 export function readsToWeigh(body: CommandBody): CommandReads | null {
   const comparisons: Compare[] = [];

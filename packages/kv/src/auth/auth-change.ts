@@ -9,8 +9,8 @@ type UserChange = Extract<Change, { readonly $case: `user${string}` }>;
 type RoleChange = Extract<Change, { readonly $case: `role${string}` }>;
 
 /**
- * Changes users, roles or permissions by etcd's rules. A change that is refused has no effect. So does a grant of a role
- * that the user has already.
+ * Changes users, roles or permissions by etcd's rules. A change that is refused has no effect. Granting a role that the
+ * user already has is a no-op.
  */
 export function executeAuthChange(table: AuthTable, change: Change): void {
   const revision = table.revision + 1;

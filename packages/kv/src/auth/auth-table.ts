@@ -14,7 +14,7 @@ const rolePrefix = 'role/';
 /** Backups leave this metadata entry out, because whoever has the key can act as any user. */
 export const tokenKeyName = 'auth-token-key';
 
-/** The limits are the same on every member, because all must refuse the same. */
+/** The limits are constants, because all members must refuse the same commands. */
 const entriesMax = 16_384;
 const nameMaxBytes = 256;
 
@@ -29,7 +29,7 @@ export class AuthTable {
   #isEnabled = false;
   #revision = 1;
   #tokenKey: Uint8Array | null = null;
-  /** The rights of users that were asked for since the last change. */
+  /** Caches the rights by user name. Every change clears the cache. */
   readonly #rights = new Map<string, Rights>();
   readonly #changed = new ChangedMetadata();
   readonly #listeners = new Set<() => void>();
@@ -58,8 +58,8 @@ export class AuthTable {
   }
 
   /**
-   * What a user may do now. Throws `auth-revision-old` if nobody has logged in, or if the user has got another password
-   * since, and `permission-denied` if there is no such user.
+   * What a user may do now. Throws `auth-revision-old` if the request has no author, or if the user was created or got
+   * a new password after the login, and `permission-denied` if there is no such user.
    */
   rightsOf(author: Author | null | undefined): Rights {
     if (!this.#isEnabled || author === thisMember) return allRights;
@@ -81,7 +81,7 @@ export class AuthTable {
     if (!this.rightsOf(author).mayAdminister) throw new StoreError('permission-denied');
   }
 
-  /** `listener` is called after each change, also when a snapshot has replaced everything. Returns how to end that. */
+  /** Calls `listener` after each change, also after a snapshot is installed. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -152,7 +152,7 @@ export class AuthTable {
     this.#tellListeners();
   }
 
-  /** Hands over what the engine does not have, for it to commit at once. */
+  /** Returns and clears the uncommitted changes. The caller must commit them at once. */
   takeMetadata(): MetadataChanges {
     return this.#changed.take();
   }
@@ -187,7 +187,7 @@ export class AuthTable {
 
   #grantedTo({ roles }: User): Rights {
     if (roles.includes(rootName)) return allRights;
-    // A role from etcd can have permissions that are not valid. They grant nothing there either.
+    // A role imported from etcd can have invalid permissions. They grant nothing, as in etcd.
     const permissions = roles.flatMap((role) => this.#roles.get(role) ?? []).filter(isValidPermission);
     const rangesOf = (without: auth.Permission_Type): RangeSet =>
       new RangeSet(
@@ -204,7 +204,10 @@ export class AuthTable {
   }
 }
 
-/** Throws `auth-limit` if there cannot be another entry, or if its name is too long. Entries from etcd may exceed that. */
+/**
+ * Throws `auth-limit` if there cannot be another entry, or if its name is too long. Existing entries always pass,
+ * because those imported from etcd may exceed the limits.
+ */
 function limit(entries: ReadonlyMap<string, unknown>, name: string): void {
   if (entries.has(name)) return;
   if (entries.size >= entriesMax || Buffer.byteLength(name) > nameMaxBytes)

@@ -112,7 +112,7 @@ function permitsOperation(rights: Rights, leases: Leases, { request }: RequestOp
     case 'requestPutWithTtl':
       return permitsPut(rights, leases, request.requestPutWithTtl);
     case 'requestIncrement': {
-      // Its answer tells the value.
+      // An increment also needs read permission, because its answer reveals the value.
       const range = toKeyRange(request.requestIncrement.key, noBytes);
       return rights.mayWrite(range) && rights.mayRead(range);
     }
@@ -144,7 +144,8 @@ function permitsDeleteRange(rights: Rights, { key, rangeEnd, prevKv }: DeleteRan
 }
 
 /**
- * Whoever ends a lease deletes its keys. Whoever attaches a key to a lease may renew it, and so keep the others alive.
+ * Using a lease requires write permission for all its keys. Revoking the lease deletes them, and a user who attaches a
+ * key may renew the lease, which keeps its other keys alive.
  */
 function permitsLease(rights: Rights, leases: Leases, id: bigint): boolean {
   const lease = leases.get(id);

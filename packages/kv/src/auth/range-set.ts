@@ -1,6 +1,6 @@
 import type { Key, KeyRange } from '../key-range.ts';
 
-/** A set of keys, stored as ranges in their order that neither overlap nor touch. */
+/** A set of keys, stored as sorted ranges that neither overlap nor touch. */
 export class RangeSet {
   readonly #ranges: readonly KeyRange[];
 

@@ -28,7 +28,7 @@ export class GrantedRights implements Rights {
   readonly mayAdminister = false;
   readonly #readable: RangeSet;
   readonly #writable: RangeSet;
-  /** Leases whose keys the user may write, with the number of keys that had been attached then. */
+  /** The leases that have passed `mayWriteKeysOf`, each with its `attachments` at that check. */
   readonly #checkedLeases = new WeakMap<Lease, number>();
 
   constructor(readable: RangeSet, writable: RangeSet) {
@@ -48,11 +48,11 @@ export class GrantedRights implements Rights {
     return this.#writable.covers(range);
   }
 
-  /** Only looks at keys that are new since the last time, because each put with the lease asks this. */
+  /** Checks only the keys attached since the last check, because every put with the lease calls this. */
   mayWriteKeysOf(lease: Lease): boolean {
     const keys = recentKeysOf(lease, this.#checkedLeases.get(lease) ?? null);
     for (const key of keys) {
-      // A member that has restarted does not know of keys that were detached again, and all must decide alike.
+      // Skip detached keys: a restarted member does not know them, and all members must decide alike.
       if (lease.keys.has(key) && !this.#writable.covers({ start: key, end: `${key}\0` })) return false;
     }
     this.#checkedLeases.set(lease, lease.attachments);

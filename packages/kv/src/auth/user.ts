@@ -9,7 +9,7 @@ export type User = {
   readonly passwordHash: string;
   /** Sorted. */
   readonly roles: readonly string[];
-  /** The revision of users and roles when the user was created or got this password. */
+  /** The auth revision at which the user was created or got this password. */
   readonly sinceRevision: number;
 };
 

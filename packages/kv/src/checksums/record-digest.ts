@@ -136,7 +136,7 @@ function addRecord(checksum: number, { position, header, value }: PositionedReco
   return addBytes(addBytes(crc32(`${position},${header.length};`, checksum), header), value);
 }
 
-/** On Node.js 22 and 24.0 to 24.14, `crc32` of an empty array without memory returns 0, whatever it continues. */
+/** On Node.js 22 and 24.0 to 24.14, `crc32` of an empty array without memory returns 0, not the initial value. */
 function addBytes(checksum: number, bytes: Uint8Array): number {
   return bytes.length === 0 ? checksum : crc32(bytes, checksum);
 }

@@ -14,14 +14,14 @@ import { StoreError } from '../store-error.ts';
 
 const entryName = 'alarms';
 export const staleReportsEntryName = 'stale-reports';
-/** So many reports are remembered, so that an alarm which the operator has cleared is not raised again. */
+/** The number of stale reports kept, so that a duplicate does not raise an alarm that the operator has cleared. */
 const staleReportsMax = 64;
 const alarmTypes: ReadonlySet<number> = new Set(Object.values(AlarmType));
 const alarmActions: ReadonlySet<number> = new Set(Object.values(AlarmAction));
-/** The most alarms, which is more than a cluster ever has members. It limits invalid requests. */
+/** The maximum number of alarms, more than any cluster has members. It bounds what invalid requests can add. */
 const alarmsMax = 1024;
 
-/** Throws `invalid-alarm` for an unknown action or type. Only a report, which says why, raises STALE. */
+/** Throws `invalid-alarm` for an unknown action or type, and for raising STALE: only `reportStale` may do that. */
 export function validateAlarm({ action, alarm }: AlarmRequest): void {
   const raisesStale = action === AlarmAction.ACTIVATE && alarm === AlarmType.STALE;
   if (!alarmActions.has(action) || !alarmTypes.has(alarm) || raisesStale)
@@ -87,7 +87,7 @@ export class AlarmTable {
     this.#changed.set(staleReportsEntryName, StaleReports.encode({ reports }).finish());
   }
 
-  /** Hands over what the engine does not have, for it to commit at once. */
+  /** Returns and clears the uncommitted changes. The caller must commit them at once. */
   takeMetadata(): MetadataChanges {
     return this.#changed.take();
   }

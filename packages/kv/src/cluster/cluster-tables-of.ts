@@ -20,7 +20,7 @@ export function lineageOf(store: ClusterTablesOwner): Lineage {
   return store.clusterTables.terms.lineage;
 }
 
-/** The timestamps that a Store has applied in this cluster. Null before the first. */
+/** The state of the timestamps that a Store has applied in this cluster. Null before the first timestamp. */
 export function logClockOf(store: ClusterTablesOwner): Readonly<LogClock> | null {
   return store.clusterTables.times.clock;
 }
@@ -30,7 +30,7 @@ export function hasStaleReport(store: ClusterTablesOwner, id: string): boolean {
   return store.clusterTables.alarms.staleReports.some((report) => report.id === id);
 }
 
-/** The reason for each alarm STALE that is raised in a Store. */
+/** The latest report behind each STALE alarm that is raised in a Store. */
 export function standingStaleReports(store: ClusterTablesOwner): readonly StaleReport[] {
   const { all, staleReports } = store.clusterTables.alarms;
   return all

@@ -32,7 +32,7 @@ export class MemberAttributesTable {
     this.#changed.set(`${entryPrefix}${memberId.toString(16)}`, PublishMember.encode(request).finish());
   }
 
-  /** Hands over what the engine does not have, for it to commit at once. */
+  /** Returns and clears the uncommitted changes. The caller must commit them at once. */
   takeMetadata(): MetadataChanges {
     return this.#changed.take();
   }

@@ -3,10 +3,10 @@ import { ChangedMetadata, invalidMetadata, type MetadataChanges } from '../engin
 import type { Fact } from '../engine/engine.ts';
 
 export const termsEntryName = 'terms';
-/** The most terms that a lineage has. Members send theirs to each other, in about 25 bytes for each. */
+/** The maximum number of terms in a lineage. Members exchange their lineages, at about 25 bytes per term. */
 export const termStartsMax = 1000;
 
-/** The lineage with one more term. Beyond the limit it loses its oldest. */
+/** Returns the lineage with one more term. Beyond the limit, the oldest term is dropped. */
 export function extendLineage({ starts, isPartial }: Lineage, start: TermStart): Lineage {
   return {
     starts: [...starts, start].slice(-termStartsMax),
@@ -45,7 +45,7 @@ export class TermTable {
     return [{ name: termsEntryName, content: Lineage.encode(this.#lineage).finish() }];
   }
 
-  /** Hands over what the engine does not have, for it to commit at once. */
+  /** Returns and clears the uncommitted changes. The caller must commit them at once. */
   takeMetadata(): MetadataChanges {
     return this.#changed.take();
   }

@@ -16,13 +16,13 @@ const historyStartName = 'history-start';
 
 const raisedRevisionName = 'version-4-end';
 
-/** The part of the table that the store shows. */
+/** The read-only part of the table that the store exposes. */
 export type StoreVersions = Pick<
   VersionTable,
   'clusterVersion' | 'formatVersion' | 'isNilext' | 'historyStart' | 'version4EndRevision'
 >;
 
-/** What the raises of the cluster version have set: the version, the mode that all members must agree on, and the history id. */
+/** What the raises of the cluster version have set: the version, the nilext mode, and the history id. */
 export class VersionTable {
   #formatVersion = firstFormatVersion;
   /** The version that commands or metadata entries have used without a raise. */
@@ -38,17 +38,23 @@ export class VersionTable {
     return Math.max(this.#formatVersion, this.#usedVersion);
   }
 
-  /** The format of the state and its snapshots. Only a raise changes it, so that earlier releases open them until then. */
+  /**
+   * The format of the state and its snapshots. Only a raise changes it, so earlier releases can open both until the
+   * first raise.
+   */
   get formatVersion(): number {
     return this.#formatVersion;
   }
 
-  /** Whether the cluster takes nilext writes. Null before the first raise, when the option of each member says so. */
+  /** Whether the cluster takes nilext writes. Null before the first raise: each member then follows its own option. */
   get isNilext(): boolean | null {
     return this.#formatVersion < firstRaisedVersion ? null : this.#isNilext;
   }
 
-  /** The latest start of a timeline. In a restored or recovered cluster it is that of the source at first: see its `clusterId`. */
+  /**
+   * The latest start of a timeline. A restored or recovered cluster inherits that of its source at first, so check its
+   * `clusterId`.
+   */
   get historyStart(): Readonly<HistoryStart> | null {
     return this.#historyStart;
   }
@@ -73,7 +79,7 @@ export class VersionTable {
     this.#isHistoryStartCommitted = true;
   }
 
-  /** Called with every command in the log. Releases of version 2 propose theirs without a raise. */
+  /** Called with every command in the log, because releases of version 2 use its commands without a raise. */
   note(command: DecodedCommand): void {
     if (this.clusterVersion === 1 && versionOfCommand(command.body, command) === 2) this.#usedVersion = 2;
   }
@@ -86,7 +92,7 @@ export class VersionTable {
     }
     if (this.#formatVersion < firstRaisedVersion) this.#isNilext = isNilext;
     this.#formatVersion = Math.max(this.#formatVersion, version);
-    // A cluster keeps its first id.
+    // A cluster keeps its first history id.
     if (historyStart === undefined || historyStart.clusterId === this.#historyStart?.clusterId) return;
     this.#historyStart = historyStart;
     this.#isHistoryStartCommitted = false;

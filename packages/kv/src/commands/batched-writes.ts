@@ -2,7 +2,7 @@ import type { Author, BatchedWrite, PutManyRequest, SessionStamp } from '@quorat
 
 const noBytes = new Uint8Array(0);
 
-/** The writes of a batch that mean the same as these puts. A list that is too short counts as filled with zeros. */
+/** Converts the puts into equivalent batched writes. Missing items of a short list count as zero or empty. */
 export function batchedWritesOf(request: PutManyRequest, author?: Author): BatchedWrite[] {
   const { session, firstIncomplete, keys, values, sequences, nonces, predecessors } = request;
   return keys.map((key, index) => {

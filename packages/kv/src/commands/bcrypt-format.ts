@@ -4,7 +4,7 @@
  */
 export const bcryptVersion = 3;
 
-/** Go makes `$2a$`, and treats every other letter alike. Then follow the cost, 22 characters of salt and 31 of hash. */
+/** Go writes `$2a$`, and treats all letters alike. Then come the cost, 22 characters of salt and 31 of hash. */
 const bcryptHash = /^\$2[a-z]\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/;
 
 /** The cost of a bcrypt hash, from 4 to 31. Null for any other text. */

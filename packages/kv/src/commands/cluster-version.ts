@@ -24,8 +24,9 @@ type CommandBody = NonNullable<Command['body']>;
 export const clusterVersionMax = 6;
 
 /**
- * The first version that a cluster gets by a command. Releases of lower versions announce nothing, and their clusters have
- * the version that their state uses. From this one on, the cluster version is also the format version of the data.
+ * The first version that a `raiseVersion` command sets. Older releases do not announce a version, so their cluster
+ * version is inferred from the features that the state uses. From this version on, the cluster version is also the
+ * format version of the data.
  */
 export const firstRaisedVersion = 3;
 
@@ -77,8 +78,8 @@ export type CommandEnvelope = {
 };
 
 /**
- * The lowest cluster version whose members all execute the command alike. An older release stops at a kind that it does not
- * know. It skips a field that it does not know, and would then differ from the others. `thisMember` needs no version,
+ * The lowest cluster version whose members all execute the command alike. An older release stops at an unknown kind of
+ * command. It skips an unknown field, and would then diverge from the other members. `thisMember` needs no version,
  * because it means nothing without users.
  */
 export function versionOfCommand(body: CommandBody, { session, author, dateMs }: CommandEnvelope): number {

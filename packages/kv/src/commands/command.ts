@@ -58,7 +58,7 @@ export type CommandOutcome =
   /** If the command was executed, but its answer is too large, there is a response without the large parts. */
   | { readonly ok: false; readonly error: StoreError; readonly response?: CommandResponse };
 
-/** How a put of `put_many` ended: the revision that it has made, or why it was refused. */
+/** How a put of `put_many` ended: its revision, or why it was refused. */
 export type PutOutcome = number | StoreError;
 
 /**
@@ -84,7 +84,7 @@ const raiseVersionTag = 138;
 const switchNilextTag = 154;
 const startTermTag = 250;
 
-/** Whether an encoded command changes users, roles or permissions. That is told by its first fields. */
+/** Whether an encoded command changes users, roles or permissions. It reads only the first bytes. */
 export function isAuthChange(data: Uint8Array): boolean {
   return tagOfBody(data) === authChangeTag;
 }
@@ -95,7 +95,7 @@ export function maySwitchNilext(data: Uint8Array): boolean {
   return tag === raiseVersionTag || tag === switchNilextTag;
 }
 
-/** The start of a term that an encoded command is, or null. It reads only the first bytes of other commands. */
+/** Decodes a `startTerm` command. Returns null for other commands, of which it reads only the first bytes. */
 export function termStartIn(data: Uint8Array): TermStart | null {
   const body = tagOfBody(data) === startTermTag ? Command.decode(data).body : undefined;
   return body?.$case === 'startTerm' ? body.startTerm : null;
@@ -116,13 +116,13 @@ export type DecodedCommand = {
   readonly session: SessionStamp | null;
   readonly author: Author | null;
   readonly dateMs?: number | undefined;
-  /** When the leader logged this command, and the following ones that have no timestamp. */
+  /** When the leader logged this command. It also applies to the following commands that have no timestamp. */
   readonly timestampMs?: number | undefined;
 };
 
 /**
  * Decodes a command. Throws an Error if this release does not know it. The caller must stop then, because a member that
- * skipped the entry would differ from the others.
+ * skipped the entry would diverge from the other members.
  */
 export function decodeCommand(data: Uint8Array): DecodedCommand {
   const { requestId, body, session, author = null, byMember, dateMs, timestampMs } = Command.decode(data);

@@ -19,7 +19,10 @@ export function needsWallTime(body: CommandBody, store: ProposerStore): boolean 
   return givesTtl(body, store) || mayUseEmptiedLease(body, store);
 }
 
-/** Whether a command names a lease that may be emptied when the command is applied. Only a wall-clock time tells if that has expired. */
+/**
+ * Whether a command names a lease that may be emptied when the command is applied. Only a wall-clock time tells whether
+ * an emptied lease has expired.
+ */
 function mayUseEmptiedLease(body: CommandBody, store: ProposerStore): boolean {
   if (store.versions.clusterVersion < emptiedLeasesVersion || body.$case === 'putMany') return false;
   const use = new EmptiedLeaseUse(body, store);
@@ -27,7 +30,7 @@ function mayUseEmptiedLease(body: CommandBody, store: ProposerStore): boolean {
   return use.isPossible;
 }
 
-/** A class, because every write is asked, and an object of closures would allocate each of them. */
+/** This is a class because it runs for every write, and an object literal would allocate its closures each time. */
 class EmptiedLeaseUse implements CommandEffects {
   isPossible = false;
   readonly #body: CommandBody;
@@ -56,7 +59,7 @@ class EmptiedLeaseUse implements CommandEffects {
     this.grantLease(id);
   }
 
-  /** A lease that the store does not have may be in the log already. */
+  /** An unknown lease counts too: its grant may be in the log, but not yet applied here. */
   #mayUseWallClock(id: bigint): boolean {
     const lease = this.#store.lease(id);
     return lease === undefined || lease.endDateMs !== undefined;

@@ -6,7 +6,7 @@ export type StoreEntry = {
   readonly index: number;
   readonly term: number;
   readonly data: Uint8Array | null;
-  /** What `decodeCommand` has made of `data`, if the caller has that already. */
+  /** The result of `decodeCommand(data)`, if the caller already has it. */
   readonly decoded?: DecodedCommand | undefined;
 };
 
@@ -19,8 +19,10 @@ export type ApplyResult = {
   readonly outcome: CommandOutcome;
   /** The leases that the command has ended or emptied, if any. */
   readonly endedLeases?: readonly bigint[];
-  /** The emptied leases to which it has attached a key, if any. The leader must time them again. */
+  /** The emptied leases to which the command has attached a key, if any. The leader must time them again. */
   readonly revivedLeases?: readonly bigint[];
-  /** Whether it took the last key of too many wall-clock leases to end them. Their next lease checkpoints do that. */
+  /**
+   * Whether the command emptied too many wall-clock leases to end them at once. Their next lease checkpoints end them.
+   */
   readonly leavesEmptyLeases?: boolean;
 };

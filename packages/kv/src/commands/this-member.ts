@@ -1,4 +1,4 @@
 import type { Author } from '@quorate/protocol';
 
-/** The author of what a member reads and writes for itself. No request of a client has this object. */
+/** The author of a member's own reads and writes. It is compared by identity, so no client request can match it. */
 export const thisMember: Author = { user: '', revision: 0 };

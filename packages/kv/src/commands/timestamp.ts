@@ -15,7 +15,7 @@ export function withTimestamp(data: Uint8Array, { wallMs, stepMs, isFirst }: Tim
   const writer = new BinaryWriter().uint32(timestampTag).uint64(wallMs);
   if (stepMs !== 0) writer.uint32(stepTag).int64(stepMs);
   if (isFirst) writer.uint32(firstTag).bool(true);
-  // A writer would double its memory for the few bytes after a large command.
+  // Concatenate by hand: a BinaryWriter would double its buffer to append a few bytes to a large command.
   const fields = writer.finish();
   const stamped = new Uint8Array(data.length + fields.length);
   stamped.set(data);

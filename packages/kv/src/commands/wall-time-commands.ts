@@ -5,7 +5,10 @@ import type { Lease } from '../leases/lease-table.ts';
 /** The cluster version from which on a command may have a wall-clock time. */
 export const wallClockLeasesVersion = 4;
 
-/** Whether a command gives keys a time to live, or logs what is left of one. Its proposer then adds the wall-clock time. */
+/**
+ * Whether a command gives keys a time to live, or checkpoints the remaining time of a wall-clock lease. The proposer
+ * then adds the wall-clock time.
+ */
 export function givesTtl(
   body: NonNullable<Command['body']>,
   store: { lease(id: bigint): Lease | undefined },

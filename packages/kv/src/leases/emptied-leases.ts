@@ -5,12 +5,15 @@ import { hashOf, SlotIndex, type Slots } from './slot-index.ts';
 /** The cluster version from which on a wall-clock lease can be used after it has lost its last key. */
 export const emptiedLeasesVersion = 5;
 
-/** What is kept of a wall-clock lease without keys. Nothing removes it at its end, so compare `endDateMs` with the wall-clock time. */
+/**
+ * What is kept of a wall-clock lease without keys. It is not removed when it expires, so compare `endDateMs` with the
+ * wall-clock time.
+ */
 export type EmptiedLease = { readonly ttlSeconds: number; readonly endDateMs: number };
 
-/** So many leases fit into a row that SQLite stores without an overflow page. */
+/** This many leases fit into a row that SQLite stores without an overflow page. */
 const blockLeases = 100;
-/** Compaction leaves the newest blocks, so that it cannot come between a deletion and the put that follows. */
+/** Compaction spares the newest blocks, so that a lease survives between a deletion and the put that follows. */
 const keptBlocks = 101;
 
 const entryPrefix = 'emptied/';
@@ -33,13 +36,13 @@ type Block = {
 };
 
 /**
- * The wall-clock leases that have lost their last key, for as long as the history has that key. Every put with a TTL may add one,
- * so they have no object, no timer and no metadata entry of their own. Decision 0032 has the reasons.
+ * The wall-clock leases that have lost their last key, for as long as the history has that key. Every put with a TTL
+ * may add one, so they have no object, no timer and no metadata entry of their own. Decision 0032 has the reasons.
  *
- * All members must forget alike, so a change of the constants needs a cluster version.
+ * All members must drop the same leases, so a change of the constants needs a cluster version.
  */
 export class EmptiedLeases implements Slots {
-  /** The oldest first, unless they were restored since the last `#inOrder`. */
+  /** Oldest first, except between `restore` and the next `#inOrder`, which sorts them. */
   #blocks = new Map<number, Block>();
   #isSorted = true;
   #newest: Block | null = null;
@@ -47,7 +50,7 @@ export class EmptiedLeases implements Slots {
   readonly #byHandle: (Block | undefined)[] = [undefined];
   readonly #freeHandles: number[] = [];
   readonly #index = new SlotIndex(this);
-  /** The numbers of the blocks that have changed since the engine got them. */
+  /** The numbers of the blocks that have changed since the last commit. */
   readonly #changed = new Set<number>();
 
   /** About how many bytes their metadata entries have. */
@@ -111,7 +114,7 @@ export class EmptiedLeases implements Slots {
     return true;
   }
 
-  /** Forgets the leases whose keys no revision from `revision` on has, except the newest 10,000. */
+  /** Drops the leases that were emptied at or before `revision`, in whole blocks, except the newest 10,000. */
   compact(revision: number): void {
     for (const block of this.#inOrder()) {
       if (this.#blocks.size <= keptBlocks || block.content.readDoubleLE(0) > revision) return;
@@ -123,7 +126,7 @@ export class EmptiedLeases implements Slots {
     return Array.from(this.#inOrder(), toFact);
   }
 
-  /** Hands over what the engine does not have, for it to commit at once. */
+  /** Returns and clears the uncommitted changes. The caller must commit them at once. */
   takeMetadata(): MetadataChanges {
     const facts: Fact[] = [];
     const removedFacts: string[] = [];
@@ -194,7 +197,7 @@ function offsetOf(slot: number): number {
   return headerBytes + (slot % blockLeases) * leaseBytes;
 }
 
-/** Like `readInt32LE`, without the checks of its argument, which a start would make twice for each lease. */
+/** Like `readInt32LE`, but without argument checks, which would run twice per lease at startup. */
 function int32At(bytes: Uint8Array, at: number): number {
   const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
   return low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24);

@@ -18,17 +18,20 @@ export type Lease = {
   /** The remaining time at the last checkpoint, from which a new leader continues, in milliseconds. */
   readonly remainingMs: number;
   /**
-   * The time of its end in milliseconds since 1970, if it is a *wall-clock lease*: it only carries the time to live of keys, and leaves the
-   * table with the last of them.
+   * The expiry time in milliseconds since 1970. Only a *wall-clock lease* has one. Such a lease exists only to give
+   * keys a time to live, and leaves the table with its last key.
    */
   readonly endDateMs?: number | undefined;
-  /** The latest `endDateMs` that it has had, if checkpoints have lowered it. Their wall-clock time may have been the wrong one. */
+  /** The highest earlier `endDateMs`, if lease checkpoints have lowered it. Their clock may have been wrong. */
   readonly formerEndDateMs?: number | undefined;
-  /** Whether a wall-clock lease was granted before its keys. More may come, so at cluster version 4 it outlasts them a while. */
+  /**
+   * Whether a wall-clock lease was granted before its keys. More keys may come, so at cluster version 4 the lease
+   * outlives its last key for a while.
+   */
   readonly isShared?: boolean;
   /** The keys that are deleted when the lease ends, in no order. */
   readonly keys: ReadonlySet<Key>;
-  /** How many keys were ever attached, and the last of them. */
+  /** How many keys were ever attached, and the most recent of those keys. */
   readonly attachments: number;
   readonly lastAttached: readonly Key[];
 };
@@ -46,8 +49,8 @@ type MutableLease = Lease & {
 const lastAttachedMax = 128;
 
 /**
- * The keys that were attached to a lease since it had so many `attachments`, some of which may be detached again. If
- * that is too long ago, or null, returns all keys.
+ * The keys that were attached to a lease since its counter had the value `attachments`. Some may be detached again.
+ * Returns all keys if `attachments` is null or older than `lastAttached` reaches.
  */
 export function recentKeysOf(lease: Lease, attachments: number | null): Iterable<Key> {
   const count = attachments === null ? Infinity : lease.attachments - attachments;
@@ -59,9 +62,12 @@ const entryPrefix = 'lease/';
 const contentBytes = 2 * 8;
 const wallClockContentBytes = 3 * 8 + 1;
 const redatedContentBytes = wallClockContentBytes + 8;
-/** A shared lease waits at least so long for keys. */
+/** A shared lease without keys waits at least this long for one. */
 const sharedMinMs = 60_000;
-/** The most leases that end with one revision, in some 10 ms. It is a constant, because all members must end the same. */
+/**
+ * The most leases that end with one revision, in some 10 ms. It is a constant, because all members must end the same
+ * leases.
+ */
 const emptiedMax = 4096;
 
 /** See `ApplyResult`. */
@@ -82,7 +88,7 @@ export class LeaseTable {
   readonly #owners = new ShardedMap<MutableLease>();
   #attachedKeys = 0;
   readonly #changed = new ChangedMetadata();
-  /** The leases that end with their last key, and have none. */
+  /** The wall-clock leases that have just lost their last key. `removeEmptied` ends them. */
   readonly #withoutKeys = new Set<Lease>();
   #ends: LeaseEnds | null = null;
   /** The wall-clock time of the command that is being executed, if it has one. */
@@ -98,7 +104,7 @@ export class LeaseTable {
     return this.#leases.size;
   }
 
-  /** The number of leases whose changes the engine does not have. */
+  /** The number of uncommitted metadata entries: one per changed lease, and one per changed block of `emptied`. */
   get uncommitted(): number {
     return this.#changed.size + this.emptied.uncommitted;
   }
@@ -112,17 +118,23 @@ export class LeaseTable {
     return this.#leases.get(id);
   }
 
-  /** Whether the command may use a lease. An emptied one counts only if the command has a wall-clock time before its end. */
+  /**
+   * Whether the command may use a lease. An emptied lease counts only if the command has a wall-clock time, and the
+   * lease has not expired by then.
+   */
   exists(id: bigint): boolean {
     return this.#leases.has(id) || (this.emptied.get(id)?.endDateMs ?? 0) > (this.#dateMs ?? Infinity);
   }
 
-  /** Whether it is an emptied lease whose end is not after the wall-clock time of the command. */
+  /** Whether `id` is an emptied lease that has expired by the wall-clock time of the command. */
   hasExpired(id: bigint): boolean {
     return (this.emptied.get(id)?.endDateMs ?? Infinity) <= (this.#dateMs ?? -Infinity);
   }
 
-  /** All leases, in the order in which they were granted. The table may change during the iteration, as a Map may. */
+  /**
+   * All leases, in insertion order, which may differ between members. As with a Map, the table may change during the
+   * iteration.
+   */
   all(): Iterable<Lease> {
     return this.#leases.values();
   }
@@ -200,7 +212,7 @@ export class LeaseTable {
     this.#withoutKeys.clear();
   }
 
-  /** What has happened since the last call, or null. */
+  /** The leases that were ended or revived since the last call, or null. */
   takeEnds(): LeaseEnds | null {
     const ends = this.#ends;
     this.#ends = null;
@@ -262,7 +274,7 @@ export class LeaseTable {
     this.attach(key, 0n);
   }
 
-  /** Hands over what the engine does not have, for it to commit at once. */
+  /** Returns and clears the uncommitted changes. The caller must commit them at once. */
   takeMetadata(): MetadataChanges {
     const [own, emptied] = [this.#changed.take(), this.emptied.takeMetadata()];
     return {
@@ -277,7 +289,7 @@ export class LeaseTable {
     if (this.#keepsEmptied) this.emptied.add(id, { ttlSeconds, endDateMs }, revision);
   }
 
-  /** The lease becomes the newest, so that compaction spares one that is being renewed. */
+  /** Moves the lease to the newest block, so that compaction spares a lease that is being renewed. */
   #checkpointEmptied(id: bigint, remainingMs: number, revision: number): void {
     const ttlSeconds = this.emptied.get(id)?.ttlSeconds;
     if (ttlSeconds === undefined || this.#dateMs === undefined) return;

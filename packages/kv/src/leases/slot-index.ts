@@ -1,4 +1,4 @@
-/** The index grows shard by shard, so that no insertion moves more than this part of it. */
+/** The index grows one shard at a time, so an insertion rehashes at most one shard. */
 const shardBits = 8;
 const shardCount = 2 ** shardBits;
 const cellsMin = 8;
@@ -46,7 +46,7 @@ export class SlotIndex {
     insert(hasRoom ? shard : this.#rebuild(shardOf(hash)), slot, hash);
   }
 
-  /** Makes room for so many ids in an empty index, so that adding them rebuilds hardly any shard. */
+  /** Makes room for `count` ids in an empty index, so that adding them rebuilds hardly any shard. */
   reserve(count: number): void {
     if (count === 0) return;
     for (let number = 0; number < shardCount; number++) {

@@ -6,7 +6,7 @@ export type SessionWrites = {
   readonly session: bigint;
   readonly firstIncomplete: number;
   readonly sequences: readonly number[];
-  /** The predecessors that they name, except those that come earlier in the same command. */
+  /** The predecessors that the writes name, except those that come earlier in the same command. */
   readonly predecessors: readonly number[];
 };
 
@@ -46,7 +46,10 @@ function ofStamps(all: readonly SessionStamp[]): SessionWrites | null {
   return { session, firstIncomplete, sequences, predecessors };
 }
 
-/** Looks only where `sequence` would be among consecutive numbers, as clients send them. So it may be wrong if it is false. */
+/**
+ * Whether `sequence` is in `sequences` before `index`. It checks only where the number would be if the numbers are
+ * consecutive, as clients send them. So false negatives are possible.
+ */
 function comesBefore(sequences: readonly number[], index: number, sequence: number): boolean {
   const distance = (sequences[index] ?? 0) - sequence;
   return distance > 0 && distance <= index && sequences[index - distance] === sequence;

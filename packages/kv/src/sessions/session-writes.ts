@@ -2,7 +2,10 @@ import type { BatchedWrite, SessionStamp } from '@quorate/protocol';
 import { batchedWritesOf } from '../commands/batched-writes.ts';
 import type { DecodedCommand } from '../commands/command.ts';
 
-/** The client sessions and sequence numbers of a command's writes. Once it is applied, their duplicates have no effect. */
+/**
+ * The client sessions and sequence numbers of a command's writes. Once the command is applied, duplicates of these
+ * writes have no effect.
+ */
 export function sessionWritesOf({ body, session }: DecodedCommand): readonly SessionStamp[] {
   if (body.$case === 'putMany') return stampsOf(batchedWritesOf(body.putMany));
   if (body.$case === 'writeBatch') return stampsOf(body.writeBatch.writes);
