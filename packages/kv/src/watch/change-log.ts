@@ -6,7 +6,7 @@ import { ChangeRun } from './change-run.ts';
 import { Change } from './change.ts';
 
 const runMaxChanges = 256;
-/** About so much memory takes a change besides its key and value. */
+/** The approximate memory for a change, without its key and value. */
 const changeBytes = 256;
 
 /** The store's records as a log of changes, which is complete from the compacted revision on. */
@@ -42,7 +42,7 @@ export class ChangeLog {
 
   /** Reads runs from `begin`, where a revision that is not compacted starts, to the end of the log. */
   *runsFrom(begin: number): Generator<ChangeRun, void, undefined> {
-    /** The change at `position`, if it has ended the run before. */
+    /** The change at `position`, if it was already read to find the end of the previous run. */
     let ahead: Change | null = null;
     for (let position = begin; position < this.end; ) {
       const first: Change = ahead ?? this.read(position);

@@ -3,8 +3,8 @@ import type { Key, KeyRange } from '../key-range.ts';
 import type { Change } from './change.ts';
 
 /**
- * Successive changes of one revision and one kind, at least one, with ascending keys. A large deletion consists of such
- * runs, so the work and the memory for a watcher follow the number of runs, not that of keys.
+ * One or more consecutive changes of one revision, either all puts or all deletions, with ascending keys. A large
+ * deletion consists of such runs, so a watcher costs work and memory per run, not per key.
  */
 export class ChangeRun {
   readonly changes: readonly Change[];
@@ -32,7 +32,7 @@ export class ChangeRun {
     return (this.#plain ??= this.changes.map((change) => change.event(false)[0]));
   }
 
-  /** The size of the keys and values in the events. It reads no more previous states once that exceeds `maxBytes`. */
+  /** The size of the keys and values in the events. Stops reading previous states once the size exceeds `maxBytes`. */
   bytes(withPrevious: boolean, maxBytes: number): number {
     let bytes = this.#bytes;
     if (!withPrevious) return bytes;

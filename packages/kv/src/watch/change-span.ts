@@ -7,14 +7,14 @@ import { type BufferAccount, eventBytes, type EventsFormat } from './shared-even
 const intervalBytes = 16;
 
 /**
- * The changes of one large revision that equal watchers get. It has only their positions in the log. A stream reads the
- * events page by page, as fast as its client does, so a client that stalls holds no events.
+ * The changes of one large revision for a group of equal watchers. A span stores only their positions in the log. A
+ * stream reads the events page by page, as fast as its client does, so a client that stalls holds no events.
  */
 export class ChangeSpan {
   readonly revision: number;
   /** The number of changes. */
   count = 0;
-  /** About the memory that the events would take in a list. */
+  /** The approximate memory that the events would take in a list. */
   bytes = 0;
   readonly #pages: EventPages;
   readonly #account: BufferAccount;
@@ -51,7 +51,10 @@ export class ChangeSpan {
     this.bytes += changes.length * eventBytes + run.bytes(false, Infinity);
   }
 
-  /** The page at `start`, or at a result of `after`. Null if it is lost: a compaction or a snapshot has come first. */
+  /**
+   * The page at `position`, which is `start` or a result of `after`. Null if the page is lost to a compaction or a
+   * snapshot installation.
+   */
   page(position: number): EventPage | null {
     return this.#pages.get(this.#addressOf(position));
   }
@@ -104,7 +107,7 @@ export class ChangeSpan {
     this.#pages.release(this.revision);
   }
 
-  /** Pages end at multiples of one number, so that spans with different beginnings share all but their first. */
+  /** Pages end at multiples of `runMaxChanges`, so spans with different starts share all but their first page. */
   #addressOf(position: number): PageAddress {
     const { runMaxChanges } = this.#pages.log;
     const end = this.#ends[this.#intervalOf(position)] as number;

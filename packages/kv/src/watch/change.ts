@@ -7,7 +7,7 @@ export type FindPrevious = (key: Key, revision: number) => KeyValue | null;
 
 const noBytes = new Uint8Array(0);
 
-/** The most bytes of a list of events on the wire. A revision with more is not kept as events, but read page by page. */
+/** The most bytes of a list of events on the wire. A larger revision is not kept as a list, but read page by page. */
 export const listMaxBytes = 16 * 1024;
 
 /** The event of a change as a list, because most watchers get one at a time. */
@@ -43,7 +43,7 @@ export class Change {
     return !this.isDeletion && this.#header.createRevision === this.revision;
   }
 
-  /** The event, on request with the key's previous state if that can still be read. */
+  /** The event. With `withPrevious` it includes the key's previous state, if that can still be read. */
   event(withPrevious: boolean): SingleEvent {
     this.#plain ??= [this.#makeEvent()];
     if (!withPrevious || this.isCreation) return this.#plain;

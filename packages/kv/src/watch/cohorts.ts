@@ -16,10 +16,10 @@ class Cohort {
   }
 }
 
-/** Slices end before multiples of this revision, so that cohorts that are close to each other meet and merge. */
+/** Slices end before revisions that are multiples of this, so that nearby cohorts meet and merge. */
 const sliceRevisions = 512;
 
-/** To read a change takes about as long as to add a run to the lists of so many groups of watchers. */
+/** Reading one change costs about as much as adding a run to the lists of this many watcher groups. */
 const workPerChange = 64;
 
 type Slice = {
@@ -43,7 +43,7 @@ export class Cohorts {
     return this.#queue.size === 0 && this.#current === null;
   }
 
-  /** Returns a test of whether the watchers that now wait for revision `next` still do. */
+  /** Returns a predicate that is true as long as the cohort now at revision `next` is queued there or in its turn. */
   waitingAt(next: number): () => boolean {
     const cohort = this.#queue.get(next);
     return () =>

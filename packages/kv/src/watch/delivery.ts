@@ -23,17 +23,19 @@ export type DeliveryParts = {
   readonly slice: SliceLimits;
 };
 
-/** About so many bytes takes an event on the wire, besides its keys and values. */
+/** The approximate size of an event on the wire, without its keys and values. */
 const wireOverheadBytes = 32;
-/** A delivery that has read so many slices keeps no further changes, however many groups want a few of them. */
+/**
+ * After reading this many slices, a delivery stores further changes only as spans, even if a group wants just a few.
+ */
 const heldSlicesMax = 4;
-/** To find a page among those that were read takes about as long as to read so many changes. */
+/** The cost of finding a cached page, relative to reading one change. */
 const lookUpWork = 1 / 4;
 
 /** Runs that become one list of events. */
 type RunList = { readonly runs: ChangeRun[]; events: number; bytes: number };
 
-/** What a group gets. Each of `complete` becomes a notice, and `open` may still grow. */
+/** The changes collected for a group. Each item of `complete` becomes a notice, and `open` may still grow. */
 type Collected = {
   readonly first: Change;
   readonly complete: (RunList | ChangeSpan)[];
@@ -57,7 +59,7 @@ export class Delivery {
     this.#readBytesBefore = parts.pages.log.readBytes;
   }
 
-  /** The memory of what was read since the delivery began. */
+  /** The memory for the changes that were read since the delivery began. */
   get readBytes(): number {
     return this.#parts.pages.log.readBytes - this.#readBytesBefore;
   }
@@ -77,7 +79,10 @@ export class Delivery {
     return groups;
   }
 
-  /** Reads the pages of the spans while there is room for them: a compaction may come before the clients have read them. */
+  /**
+   * Reads the spans' pages into the cache while it has room, because a compaction may come before the clients read
+   * them.
+   */
   *readAhead(): SlicedRead<void> {
     const { pages, slice } = this.#parts;
     let bytes = 0;
@@ -100,14 +105,15 @@ export class Delivery {
   }
 
   /**
-   * Sends the events, with which the watchers have everything up to `revision`. No watcher may start between two of the
-   * changes. Returns the watchers whose streams had no room.
+   * Sends the collected events, which bring the watchers up to `revision`. No watcher's start revision may lie between
+   * two of the changes. Returns the watchers whose streams had no room.
    */
   send(revision: number): Watcher[] {
     const refused: Watcher[] = [];
     if (this.#groups === null) return refused;
     let isAllSent = true;
-    // A span takes no room, so all watchers of a stream get it at once. Otherwise it would be read again for each.
+    // A span holds no events, so all watchers of a stream get it at once. Otherwise it would be read again for each
+    // watcher.
     const admitted = this.hasSpans ? new Set<Watcher['stream']>() : null;
     for (const [{ watchers, wantsPrevious }, collected] of this.#groups) {
       closeRevision(collected);

@@ -18,7 +18,7 @@ export type PageAddress = {
   readonly withPrevious: boolean;
 };
 
-/** The events of successive changes of one revision, at least one. Nobody may keep it while a client reads. */
+/** The events of successive changes of one revision, at least one. Do not hold a page while waiting for a client. */
 export type EventPage = {
   readonly count: number;
   /** The field `events` of a WatchResponse. */
@@ -37,8 +37,9 @@ type RevisionPages = { readonly pages: Map<number, CachedPage>; notices: number 
 const emptyResponse = WatchResponse.create();
 
 /**
- * Reads the events of large revisions page by page, and keeps the pages for other streams. A revision leaves when no notice
- * waits for it. Before that, the pages of the revision that nobody has read for the longest time make room for new ones.
+ * Reads the events of large revisions page by page, and caches the pages for other streams. A revision's pages are
+ * dropped when no notice waits for them. If the cache is full, the pages of the least recently used revision are
+ * evicted first.
  */
 export class EventPages {
   readonly log: ChangeLog;
@@ -63,7 +64,7 @@ export class EventPages {
     return this.#madeEvents;
   }
 
-  /** Null if the page is not here, and the store no longer has its changes or their previous states. */
+  /** Null if the page is not cached, and the store no longer has its changes or their previous states. */
   get(address: PageAddress): EventPage | null {
     return this.#get(address);
   }
@@ -112,7 +113,7 @@ export class EventPages {
     const { revision, position, maxChanges, withPrevious } = address;
     const idOf = (changes: number): number =>
       2 * (position * (this.log.runMaxChanges + 1) + changes) + Number(withPrevious);
-    // A page that is full is the same for all ranges that go on after it, wherever they end.
+    // A full page is the same for all ranges that continue past it, wherever they end.
     const pages = this.#revisions.get(revision)?.pages;
     const full = pages?.get(idOf(0));
     const known = full !== undefined && full.count <= maxChanges ? full : pages?.get(idOf(maxChanges));
@@ -156,7 +157,7 @@ export class EventPages {
     };
   }
 
-  /** Counts more bytes, and evicts other pages than `kept` until all fit. */
+  /** Adds `bytes` to the cache's size, and evicts pages other than `kept` until the size is within the limit. */
   #grow(bytes: number, kept: CachedPage): void {
     this.#bytes += bytes;
     for (const ofRevision of this.#used) {

@@ -4,7 +4,7 @@ import type { BufferAccount, SharedEvents } from './shared-events.ts';
 import type { WatchNotice } from './watch-notice.ts';
 import type { Watcher } from './watcher.ts';
 
-/** The most taken notices that remain at the start of the queue before the others are moved. */
+/** While notices remain, the array is compacted only after at least this many were taken from its start. */
 const takenMax = 64;
 /** The approximate memory for a notice without its events. */
 const noticeBytes = 128;
@@ -30,17 +30,21 @@ export type QueueHub = BufferAccount & {
   withdraw(watcher: Watcher): void;
 };
 
-/** Orders the queues by how long their clients have taken nothing. */
+/** A logical clock that orders the queues by how long their clients have been idle. */
 let lastStamp = 0;
 
 /**
  * The notices that wait for one client, in their order, and the watchers that wait for room.
  *
- * The queue is bounded. While it is full, watchers with new events are held, and read them from the store when there is
- * room again. When memory is short, the hub rewinds it: its events are dropped, and their watchers are held before them.
+ * The queue is bounded. While it is full, watchers with new events are held, and read those events from the store when
+ * there is room again. When memory is short, the hub rewinds the queue: the queued events are dropped, and each watcher
+ * is held at its first dropped revision.
  */
 export class NoticeQueue {
-  /** The revision of the last bookmark; 0 if a watcher has had none. Null if the client takes no bookmarks. */
+  /**
+   * The revision of the last bookmark; 0 if some watcher has not had a bookmark yet. Null if the client takes no
+   * bookmarks.
+   */
   bookmark: number | null = null;
   readonly #hub: QueueHub;
   readonly #maxBytes: number;
@@ -49,7 +53,7 @@ export class NoticeQueue {
   #notices: QueuedNotice[] = [];
   /** The index of the first notice that was not taken. */
   #taken = 0;
-  /** Shared events count here in full. */
+  /** The size of the queued notices. Events that are shared with other queues count in full. */
   #bytes = 0;
   #stamp = 0;
   /** The client has taken nothing since the queue was rewound. */
@@ -67,12 +71,12 @@ export class NoticeQueue {
     return this.isEmpty || (!this.#isRewound && this.#bytes < this.#maxBytes && this.#hub.hasBufferRoom);
   }
 
-  /** Whether there is no reason to call `take`. That call is what lets the watchers of a rewound queue go on. */
+  /** Whether `take` has nothing to do. A rewound queue is not empty, because only `take` resumes its watchers. */
   get isEmpty(): boolean {
     return this.#notices.length === 0 && !this.#isRewound;
   }
 
-  /** The lower it is, the longer the first notice has waited. Null if none waits. */
+  /** A logical time: the lower it is, the longer the first notice has waited. Null if no notice waits. */
   get waitingSince(): number | null {
     return this.#notices.length === 0 ? null : this.#stamp;
   }
@@ -86,7 +90,7 @@ export class NoticeQueue {
       this.#stamp = lastStamp += 1;
       if (notice.type === 'events' && notice.source instanceof ChangeSpan) notice.source.retain();
       this.#forget(notice);
-      // Until the others are moved, the array must not keep the events.
+      // Overwrite the slot, so that the array does not keep the taken events alive until it is compacted.
       if (this.#taken < this.#notices.length) this.#notices[this.#taken - 1] = takenNotice;
       if (
         this.#taken === this.#notices.length ||
@@ -114,7 +118,7 @@ export class NoticeQueue {
     if (wasEmpty) this.#notify();
   }
 
-  /** Adds a notice for each source. With the last, the watcher has received all events up to `revision`. */
+  /** Adds a notice for each source. With the last notice, the watcher has received all events up to `revision`. */
   tell(watcher: Watcher, sources: readonly (SharedEvents | ChangeSpan)[], revision: number): void {
     watcher.hasRecentEvents = true;
     for (let index = 0; index < sources.length; index += 1) {
@@ -140,7 +144,10 @@ export class NoticeQueue {
     if (this.#drop(new Map(), true)) this.#isRewound = true;
   }
 
-  /** For a notice that was taken, and whose span is lost before any of it was sent. The watcher reads it again, or ends. */
+  /**
+   * Called for a taken notice whose span was lost before any of its events were sent. The watcher reads the revision
+   * again, or ends if that is compacted.
+   */
   retry({ watcher, source }: EventsNotice): void {
     this.#drop(new Map([[watcher, source.revision]]), false);
     if (this.#bytes <= this.#maxBytes / 2) this.#release();
@@ -155,8 +162,9 @@ export class NoticeQueue {
   }
 
   /**
-   * Drops the events of all watchers, or of those in `nextOf`, which has the first revision that a watcher then lacks. Later
-   * reports of progress go too, because they would no longer be true. Returns whether a watcher was set back.
+   * Drops the queued events of all watchers, or only of those in `nextOf`, which maps a watcher to the first revision
+   * that it then lacks. Later progress notices are dropped too, because they would no longer be true. Returns whether
+   * any watcher was rewound.
    */
   #drop(nextOf: Map<Watcher, number>, dropsAll: boolean): boolean {
     const isDropped = (notice: QueuedNotice): boolean => {

@@ -1,6 +1,8 @@
 import type { Event } from '@quorate/protocol';
 
-/** Writes events as the text of a protocol. The function itself identifies the format, so it must not be made anew. */
+/**
+ * Writes events as the text of a protocol. The function is the cache key of its format, so always pass the same one.
+ */
 export type EventsFormat = (events: readonly Event[]) => string;
 
 /** The text in UTF-8. Unlike the result of `Buffer.from`, it does not keep a larger buffer in memory. */
@@ -11,20 +13,23 @@ export function formatEvents(events: readonly Event[], format: EventsFormat): Ui
   return bytes;
 }
 
-/** Counts the memory of waiting notices. Negative bytes are given back. */
+/** Counts the memory of waiting notices. A negative number releases memory. */
 export type BufferAccount = { buffered(bytes: number): void };
 
 /** The approximate memory for an event, without its keys and values. */
 export const eventBytes = 256;
 
-/** A short list of events, which the notices for equal watchers share. It counts once, as long as one of them waits. */
+/**
+ * A short list of events, which the notices for equal watchers share. Its memory counts once, for as long as any of
+ * these notices is queued.
+ */
 export class SharedEvents {
   readonly events: readonly Event[];
   /** The approximate memory for the events. */
   readonly bytes: number;
   readonly #account: BufferAccount;
   #formatted: Map<EventsFormat, Uint8Array> | null = null;
-  /** The events count twice, because their encoding for gRPC stays with them. */
+  /** The events count twice, because their gRPC encoding is cached with them. */
   #heldBytes: number;
   #notices = 0;
 

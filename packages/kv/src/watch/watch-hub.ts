@@ -37,11 +37,11 @@ const defaultOptions: Required<WatchOptions> = {
   slice: { maxChanges: 1024, maxBytes: 1024 * 1024 },
 };
 
-/** Shorter ranges are limited by their number alone, so that nobody is refused because of the long ones of others. */
+/** Ranges up to this size count only against `watchersMax`, so other clients' long ranges cannot get them refused. */
 const longRangeBytes = 1024;
-/** Slices shrink so that this many fit into `totalMaxBytes`, and many cohorts can have one. */
+/** Slices shrink so that this many fit into `totalMaxBytes`, and many cohorts can each have a slice. */
 const slicesMin = 32;
-/** They do not shrink below this size. */
+/** Slices do not shrink below this size. */
 const sliceMinBytes = 64 * 1024;
 
 /**
@@ -100,17 +100,17 @@ export class WatchHub {
     return this.#count - this.#synced.size;
   }
 
-  /** For streams: whether all of them together may hold more. */
+  /** For streams: whether the queues of all streams together have room for more notices. */
   get hasBufferRoom(): boolean {
     return this.#bufferedBytes < this.#queuesMaxBytes;
   }
 
-  /** For streams: counts bytes in their queues, which are negative if notices were taken. */
+  /** For streams: adds to the size of the queued notices. `bytes` is negative if notices were taken. */
   buffered(bytes: number): void {
     this.#bufferedBytes += bytes;
   }
 
-  /** For streams: whether there may be another watcher, with a range of so many bytes. */
+  /** For streams: whether the limits allow another watcher whose range has `rangeBytes` bytes. */
   hasRoomFor(rangeBytes: number): boolean {
     const { watchersMax, longRangesMaxBytes } = this.#options;
     const isRangeFine =
@@ -197,8 +197,8 @@ export class WatchHub {
   }
 
   /**
-   * The same for a revision with many records. The synced watchers read it as a cohort. That must end before the next
-   * entry is applied, which may be a compaction.
+   * Like `changed`, for a revision with many records. The synced watchers read the revision as a cohort. They must
+   * finish before the next entry is applied, because that entry may be a compaction.
    */
   *changedMany(): SlicedRead<void> {
     if (this.#parts === null) return;
@@ -230,8 +230,8 @@ export class WatchHub {
   }
 
   /**
-   * If the queues are full, rewinds those whose clients have taken nothing for the longest time, until half of the room is
-   * free. Notices without events stay, so it does not try again before some more has come.
+   * If the queues are full, rewinds those whose clients have taken nothing for the longest time, until half of the room
+   * is free. Notices without events cannot be dropped, so the next attempt waits until the queues have grown again.
    */
   #makeRoom(): void {
     const maxBytes = this.#queuesMaxBytes;
@@ -260,7 +260,10 @@ export class WatchHub {
     this.#parts = null;
   }
 
-  /** For the store: continues after the content was replaced, and reads the changes in between from it. */
+  /**
+   * For the store: continues after the content was replaced, and lets the watchers read the changes that they missed
+   * from `map`.
+   */
   resume(map: VersionedMap): void {
     const toldRevision = this.#revision;
     const { totalMaxBytes, slice } = this.#options;

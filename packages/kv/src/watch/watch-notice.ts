@@ -7,9 +7,9 @@ import type { EventRun, Watcher } from './watcher.ts';
  * - `created`: a watcher was created. It comes before all other notices about the watcher.
  * - `refused`: a request to create a watcher was refused.
  * - `events`: at least one event, and all events of each revision in it. The watcher has received all events up to
- *   `revision`. Many events come as `runs`, which `events` copies into a new list each time that it is read.
- * - `progress`: the watcher, or all watchers of the stream if it is null, have received all events up to `revision`.
- *   A bookmark is such a notice that nobody has requested. Some watchers may start after it.
+ *   `revision`. For a large revision, `runs` has the same events, split into pages.
+ * - `progress`: the watcher, or all watchers of the stream if it is null, have received all events up to `revision`. A
+ *   bookmark is an unrequested progress notice. Some watchers may start after its revision.
  * - `cancelled`: the watcher was cancelled on request.
  * - `forbidden`: the watcher was ended, because its user may no longer read its keys.
  * - `login-ended`: the user has to log in again, and all watchers of the stream were ended.
@@ -44,6 +44,6 @@ export type WatchNotice =
  * - `empty-range`: the end of the range is not after its start.
  * - `duplicate-id`: the stream has a watcher with this id.
  * - `forbidden`: the user may not read these keys.
- * - `too-many`: the member has the maximum number of watchers.
+ * - `too-many`: the member has the maximum number of watchers, or no memory left for another long range.
  */
 export type WatchRefusal = 'negative-revision' | 'empty-range' | 'duplicate-id' | 'forbidden' | 'too-many';

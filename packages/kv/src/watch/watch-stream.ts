@@ -11,9 +11,8 @@ import { type EventRun, Watcher, type WatcherOutlet, watchedRange } from './watc
 export type StreamHub = QueueHub & {
   /** The current revision. */
   readonly revision: number;
-  /** Whether there may be another watcher, with a range of so many bytes. */
+  /** Whether the limits allow another watcher whose range has `rangeBytes` bytes. */
   hasRoomFor(rangeBytes: number): boolean;
-  /** Ends a watcher. */
   end(watcher: Watcher): void;
   /** What a user may do now. Null if the user has to log in again. */
   rightsOf(author: Author | undefined): Rights | null;
@@ -21,15 +20,16 @@ export type StreamHub = QueueHub & {
   closed(stream: WatchStream): void;
 };
 
-/** The queue of a WatchStream. From there, the events of a large revision can be taken without reading them all at once. */
+/** The queue of a WatchStream. Unlike `WatchStream.take`, it lets the caller read a large revision page by page. */
 export let queueOf: (stream: WatcherOutlet) => NoticeQueue;
 
 /**
  * The watchers of one client, and the queue of notices for it. All notices go through the queue, so their order is
  * kept.
  *
- * The queue is bounded. While it is full, watchers with new events are held, and read them from the store when there is
- * room again. The caller takes notices at the client's pace, and should accept requests only while the stream has room.
+ * The queue is bounded. While it is full, watchers with new events are held, and read those events from the store when
+ * there is room again. The caller takes notices at the client's pace, and should accept requests only while the stream
+ * has room.
  */
 export class WatchStream implements WatcherOutlet {
   readonly #hub: StreamHub;
@@ -143,8 +143,8 @@ export class WatchStream implements WatcherOutlet {
   }
 
   /**
-   * Adds a bookmark if all watchers are synced and the last one is out of date. From the first call on, each compaction
-   * does so, too. Returns whether the latest bookmark has the current revision.
+   * Adds a bookmark if all watchers are synced and the last bookmark is out of date. After the first call, each
+   * compaction adds a bookmark too. Returns whether the latest bookmark has the current revision.
    */
   tellBookmark(): boolean {
     const { revision } = this.#hub;
@@ -161,7 +161,7 @@ export class WatchStream implements WatcherOutlet {
   historyCompacted(): void {
     if (this.#queue.bookmark !== null && this.tellBookmark()) return;
     const { revision } = this.#hub;
-    // Ask once, or the last of very many watchers would never get their turn.
+    // Check for room only once. Otherwise the last of very many watchers would never get a notice.
     if (!this.hasRoom) return;
     for (const watcher of this.#watchers.values()) {
       if (watcher.wantsProgress && hasSeen(watcher, revision))
@@ -178,7 +178,7 @@ export class WatchStream implements WatcherOutlet {
     this.#queue.clear();
   }
 
-  /** Adds a notice with events, as the hub does. The next two methods are for the hub, too. */
+  /** Adds a notice with events. This method and the next three implement `WatcherOutlet`. */
   tell(watcher: Watcher, events: readonly Event[], revision: number): void {
     assert(this.hasRoom && events.length > 0, 'a stream is told of events while it has room');
     const bytes = events.reduce((sum, { kv, prevKv }) => sum + bytesOf(kv) + bytesOf(prevKv), 0);

@@ -12,7 +12,7 @@ import type { Change, SingleEvent } from './change.ts';
  * - `synced`: it has received all changes up to the current revision, or starts later. It receives new changes at once.
  * - `catching-up`: its past changes are read from the store together with those of its cohort.
  * - `held`: it has received all changes before `next`, and waits until its stream has room.
- * - `ended`: it was cancelled.
+ * - `ended`: it has not begun yet, or was cancelled or ended by the store.
  */
 export type WatcherState =
   | { readonly type: 'synced' }
@@ -29,7 +29,7 @@ export type WatcherOutlet = {
   readonly hasRoom: boolean;
   /** Accepts at least one event. The watcher has then received all events up to `revision`. */
   tell(watcher: Watcher, events: readonly Event[], revision: number): void;
-  /** The same for many events, which need no list of their own then. */
+  /** Like `tell`, for many events that come as runs. */
   tellRuns?(watcher: Watcher, runs: readonly EventRun[], revision: number): void;
   /** Holds a watcher, which has received all events before `next`, until there is room. */
   hold(watcher: Watcher, next: number): void;
@@ -44,7 +44,7 @@ export class Watcher {
   readonly stream: WatcherOutlet;
   readonly range: KeyRange;
   readonly isSingleKey: boolean;
-  /** What the client sent of its range. */
+  /** The combined size of the key and the range end in the client's request. */
   readonly rangeBytes: number;
   /** The first revision with events or progress; 0 means the revision after the creation. */
   readonly startRevision: number;
