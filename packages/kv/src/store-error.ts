@@ -92,7 +92,7 @@ export function isStoreErrorCode(code: string): code is StoreErrorCode {
   return Object.hasOwn(messages, code);
 }
 
-/** The refusals that depend on who sends a request. A member that is behind may be wrong about them. */
+/** The refusals that depend on the requesting user. A member that is behind may be wrong about them. */
 export type AccessRefusal = Extract<StoreErrorCode, 'permission-denied' | 'auth-revision-old'>;
 
 export function isAccessRefusal(code: StoreErrorCode): code is AccessRefusal {
@@ -103,13 +103,13 @@ export function isAccessRefusal(code: StoreErrorCode): code is AccessRefusal {
 export class StoreError extends Error {
   override readonly name = 'StoreError';
   readonly code: StoreErrorCode;
-  /** The refused operation of a transaction, as an index into `operationsOf`. An answer that was stored has lost it. */
+  /** The refused operation of a transaction, as an index into `operationsOf`. Stored answers do not keep it. */
   declare readonly operationIndex?: number;
 
   constructor(code: StoreErrorCode, operationIndex?: number) {
     super(messages[code]);
     this.code = code;
-    // It is no part of the replicated state, so comparisons of answers must not see it.
+    // The index is not part of the replicated state. It is non-enumerable, so that comparisons of answers ignore it.
     if (operationIndex !== undefined)
       Object.defineProperty(this, 'operationIndex', { value: operationIndex });
   }

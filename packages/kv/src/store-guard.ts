@@ -2,7 +2,7 @@ import { isError } from '@quorate/protocol/internal/realms';
 import { EngineError } from './engine/engine-error.ts';
 import { StoreError } from './store-error.ts';
 
-/** Knows whether a store can be used, and notices the errors after which it cannot. */
+/** Tracks whether a store is usable, and records the error that makes it unusable. */
 export class StoreGuard {
   /** The error after which the store can only be closed. */
   failure: Error | null = null;

@@ -6,9 +6,9 @@ export type StoreOptions = {
   /** The most comparisons of a transaction, and operations in each of its lists. Default 128. */
   readonly transactionMaxOperations?: number;
   /**
-   * Applied entries are committed to the engine in batches: when there are this many entries or changed leases, or
-   * when their records have this many bytes. Before that they are only in memory, and a restart applies them again.
-   * Default 1,024 and 1 MiB. The limits double while the engine finishes its upkeep.
+   * Applied entries are committed to the engine in batches: when there are this many entries or changed leases, or when
+   * their records have this many bytes. Before that they are only in memory, and a restart applies them again. Default
+   * 1,024 and 1 MiB. The limits double while the engine finishes its background work (see `EngineUpkeep`).
    */
   readonly commitMaxEntries?: number;
   readonly commitMaxBytes?: number;
@@ -16,7 +16,7 @@ export type StoreOptions = {
   readonly deletionSliceKeys?: number;
   /** The memory for the answers of running reads. The largest answer may take four fifths of it. Default 320 MiB. */
   readonly readsMaxBytes?: number;
-  /** The memory for the records that long answers were made of. Default 64 MiB. */
+  /** The memory for the cache of records that long range reads have returned. Default 64 MiB. */
   readonly listCacheMaxBytes?: number;
   readonly checkpoint?: CheckpointOptions;
   readonly watch?: WatchOptions;
@@ -33,7 +33,7 @@ export const defaultStoreOptions: Required<StoreOptions> = {
   watch: {},
 };
 
-/** The most slices of a large entry whose records wait while the engine finishes its upkeep. */
+/** The most slices of a large entry whose records stay uncommitted while the engine finishes its background work. */
 export const waitingSlicesMax = 8;
-/** The factor by which batches may be larger while the engine finishes its upkeep. */
+/** The factor by which batches may be larger while the engine finishes its background work. */
 export const upkeepFactor = 2;

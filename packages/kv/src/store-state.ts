@@ -4,14 +4,14 @@ import { EngineError } from './engine/engine-error.ts';
 
 /** The counters of a store, which are committed with every batch. */
 export type StoreState = {
-  /** The cluster version if that was raised, and `firstFormatVersion` before. */
+  /** The cluster version, or `firstFormatVersion` until that version is first raised. */
   readonly formatVersion: number;
   /** The log index of the last applied entry. */
   readonly appliedIndex: number;
   readonly appliedTerm: number;
   readonly revision: number;
   readonly compactedRevision: number;
-  /** All records that this and later revisions do not need are removed from the engine. */
+  /** The progress of compaction: the engine holds no record that only revisions before this one need. */
   readonly removedRevision: number;
   /** One more than the number of records ever written. */
   readonly nextPosition: number;
@@ -34,7 +34,7 @@ export const initialState: StoreState = {
 export const stateEntryName = 'state';
 const contentBytes = 4 + 6 * 8;
 const unfinishedBytes = contentBytes + 4;
-/** The first format whose release removes the records of an unfinished entry. */
+/** The first format version whose releases remove the records of an unfinished entry. */
 const unfinishedFormatVersion = 3;
 
 /** Encodes the state: the format version (32 bits), then six counters as doubles, all little-endian. */
@@ -52,8 +52,9 @@ export function encodeState(state: StoreState): Fact {
 }
 
 /**
- * The state before an entry that is applied in slices, with a mark that the engine may have some records of that entry.
- * It claims a format that only releases which remove those records can open. The real format version follows the counters.
+ * Encodes the state before an entry that is applied in slices, marked to show that the engine may hold some of that
+ * entry's records. It declares a format version that keeps out the releases that would not remove those records. The
+ * real format version follows the counters.
  */
 export function encodeUnfinishedState(state: StoreState): Fact {
   const content = new Uint8Array(unfinishedBytes);

@@ -17,7 +17,7 @@ export class SnapshotDecoder {
   #entries = 0;
   #records = 0;
 
-  /** The number of metadata entries and records so far. */
+  /** The number of metadata entries decoded so far. */
   get factCount(): number {
     return this.#entries;
   }
@@ -103,7 +103,6 @@ function readEntry(input: ChunkReader): Fact {
   return { name, content: input.bytes(input.view.getUint32(at + 2, true)) };
 }
 
-/** Creates a `damaged` error. */
 export function damaged(found: string, cause?: unknown): SnapshotError {
   const message = `the content of the snapshot is invalid: ${found}`;
   return new SnapshotError('damaged', message, cause === undefined ? {} : { cause });

@@ -11,7 +11,7 @@ export const recordPrefixBytes = 16;
 /** The size of a chunk, unless a single metadata entry or record is larger. */
 const chunkTargetBytes = 64 * 1024;
 
-/** The number of encoded metadata entries and records, which the end contains. */
+/** The numbers of encoded metadata entries and records, which the end chunk stores. */
 export type EncodedCounts = { facts: number; records: number };
 
 export function* metadataChunks(facts: Iterable<Fact>, counts: EncodedCounts): Iterable<Uint8Array> {
@@ -43,7 +43,9 @@ export function* recordChunks(
   if (!chunk.isEmpty) yield chunk.take();
 }
 
-/** `formatVersion` is that of the state, so that a release that is too old refuses the snapshot before it changes anything. */
+/**
+ * `formatVersion` is the store's format, so a release that is too old refuses the snapshot before it changes any data.
+ */
 export function startChunk(formatVersion: number): Uint8Array {
   const bytes = new Uint8Array(5);
   bytes[0] = chunkKinds.start;

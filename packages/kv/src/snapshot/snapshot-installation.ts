@@ -9,7 +9,7 @@ import { decodeState, stateEntryName } from '../store-state.ts';
 
 /**
  * This metadata entry exists from before the first old record is removed until all new records are there. An engine
- * with it contains parts of both, and is treated as empty.
+ * that has the entry may hold a mix of old and new records, and is treated as empty.
  */
 const markerName = 'installing';
 
@@ -18,7 +18,7 @@ const removalMaxRecords = 500;
 /** The number of positions that are read at a time. */
 const positionsMax = 2000;
 /**
- * Records wait for a commit until there are so many bytes or records, because each commit writes the inner pages of the
+ * Records are buffered until they reach this many bytes or records, because each commit writes the inner pages of the
  * engine's tree again. The first commits are smaller, so that slices are short while the code is not optimized yet.
  */
 const commitBytes = 512 * 1024;
@@ -27,7 +27,7 @@ const commitRecords = 1500;
 /** The part of an engine's content that a store has in memory. */
 export type EngineContent = {
   readonly facts: readonly Fact[];
-  /** The leases of the metadata entries, with the keys of the records. */
+  /** The leases from the metadata entries, with their keys attached from the records. */
   readonly leases: LeaseTable;
   readonly index: KeyIndex;
   /** The checkpoint from which the index was loaded, if it was. */
@@ -64,8 +64,8 @@ function* emptyEngine(engine: Engine): Generator<void, void> {
  * Replaces an engine's content by that of a snapshot. It calls `begun` before the first change; an earlier failure
  * changes nothing. It awaits `pause` between slices of a few milliseconds.
  *
- * A slice has at most one commit, and the last completes the content. If a crash or a power failure loses the last commits,
- * the engine has the marker of a partial installation, or still the old content.
+ * A slice has at most one commit, and the last commit completes the content. If a crash or a power failure loses the
+ * last commits, the engine has the marker of a partial installation, or still the old content.
  */
 export async function installContent(
   engine: Engine,

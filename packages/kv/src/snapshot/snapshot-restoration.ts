@@ -23,7 +23,7 @@ const namesOfSource: ReadonlySet<string> = new Set([
   logClockName,
 ]);
 
-/** The figures of a snapshot's content. */
+/** The counters and totals of a snapshot's content. */
 export type SnapshotSummary = Pick<
   StoreState,
   'formatVersion' | 'appliedIndex' | 'appliedTerm' | 'revision' | 'compactedRevision'
@@ -37,7 +37,7 @@ export type SnapshotSummary = Pick<
 
 /** How a snapshot's content changes when a new cluster starts with it. */
 export type Restoration = {
-  /** The index and the term of the log entry up to which the restored state goes. */
+  /** The index and the term that the restored state records as those of its last applied entry. */
   readonly appliedIndex: number;
   readonly appliedTerm: number;
   /** A number that is added to the revision, so that it is higher than any that a client has seen. */

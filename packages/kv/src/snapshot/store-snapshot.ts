@@ -24,7 +24,7 @@ export class StoreSnapshot {
   readonly #filter: RevisionFilter;
   readonly #state: StoreState;
   readonly #released: () => void;
-  /** Reads the records of a stream, unless the choice among them needs the index. */
+  /** The thread that reads the records for `stream`. It is not used if records must be filtered by the key index. */
   #thread: ReturnType<NonNullable<EngineView['encodeInThread']>> = null;
   #startFailure: Error | null = null;
   #isClosed = false;
@@ -72,14 +72,14 @@ export class StoreSnapshot {
   }
 
   /**
-   * The same chunks, for which another thread reads the records if the engine has one. Only one stream may be read at a time.
-   * Ends early if the snapshot is closed meanwhile.
+   * Like `chunks`, but another thread reads the records if the engine supports that. Only one stream may be read at a
+   * time. Ends early if the snapshot is closed meanwhile.
    */
   stream(): AsyncGenerator<Uint8Array, void> {
     return this.#stream(this.#metadata());
   }
 
-  /** The same for a backup. It lacks the key for tokens, with which a thief of the backup could act as any user. */
+  /** Like `stream`, for a backup. It omits the token key, with which a thief of the backup could act as any user. */
   backupStream(): AsyncGenerator<Uint8Array, void> {
     return this.#stream(this.#metadata().filter(({ name }) => name !== tokenKeyName));
   }
@@ -111,7 +111,10 @@ export class StoreSnapshot {
     }
   }
 
-  /** The error of another thread that should have read the records for `stream`, or null. It does no harm. */
+  /**
+   * The error of the thread that reads records for `stream`, or null. The stream then reads the remaining records
+   * itself.
+   */
   get threadFailure(): Error | null {
     return this.#thread?.failure ?? this.#startFailure;
   }
@@ -135,7 +138,7 @@ export class StoreSnapshot {
       .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** The needed records. Their choice does not depend on the progress of compaction. */
+  /** The records that the snapshot needs. The selection does not depend on the progress of compaction. */
   *#records(firstPosition = 1): Iterable<PositionedRecord> {
     const { isComplete } = this;
     const { nextPosition } = this.#state;

@@ -12,9 +12,7 @@ import fc from 'fast-check';
 import type { CommandBody } from '../commands/command.ts';
 import { bytes } from './store-driver.ts';
 
-/**
- * Few keys, so that commands often concern the same ones. They contain the bytes and lengths at which orders go wrong.
- */
+/** Few keys, so that commands often collide. They cover the bytes and lengths that expose sorting bugs. */
 export const key = fc
   .constantFrom('a', 'b', 'c', 'aa', 'ab', 'a\x00', '\x00', '\x00\x00', '\x7f', '\x80', '\xff', '\xff\xff')
   .map(bytes);

@@ -74,7 +74,7 @@ export const authoredCommand: fc.Arbitrary<HistoryCommand> = fc.oneof(
   },
 );
 
-/** Makes users and roles, and makes authentication necessary. */
+/** Creates users and roles, and enables authentication. */
 export const authenticationEnabled: readonly HistoryCommand[] = [
   addUser('root'),
   addUser('ada'),

@@ -30,7 +30,7 @@ export type HistoryStep =
   | { readonly type: 'range'; readonly request: RangeRequest; readonly author: Author }
   | { readonly type: 'read-transaction'; readonly request: TxnRequest; readonly author: Author }
   | { readonly type: 'remove-compacted'; readonly maxRecords: number }
-  /** Removes compacted records, and writes the index file, so many times. */
+  /** Calls `Store.tidy` this many times, which removes compacted records and writes the index checkpoint. */
   | { readonly type: 'tidy'; readonly times: number }
   /** Opens the store again. With `crash` the store is not closed before, so that uncommitted entries are lost. */
   | { readonly type: 'reopen'; readonly crash: boolean }
@@ -92,7 +92,7 @@ const raise: HistoryCommand = {
   session: undefined,
 };
 
-/** The cluster version is raised in most of them, often at the start. */
+/** Random histories, each of which raises the cluster version: at the start, after ten steps, or at the end. */
 export const histories: fc.Arbitrary<readonly HistoryStep[]> = fc
   .tuple(historiesOf(sessionCommand, fc.constant(thisMember)), fc.constantFrom(0, 0, 10, Infinity))
   .map(([history, at]) => history.toSpliced(at, 0, { type: 'commands', commands: [raise] }));
@@ -113,7 +113,7 @@ export const storeOptions: fc.Arbitrary<StoreOptions> = fc.record({
   }),
 });
 
-/** Opens the engine with the content of the last one. */
+/** Opens an engine with the content of the previous engine. */
 export type Reopen = () => Engine;
 
 /** A store and a model that execute the same history and are compared at each step. */

@@ -1,6 +1,6 @@
 import type { TimeMark } from '@quorate/protocol';
 
-/** With writes all the time, the gaps that so many marks leave are 1 to 2 % of their age. */
+/** Under continuous writes, this many marks leave gaps of 1 to 2 % of the marks' age. */
 export const marksMax = 2_048;
 const thinnedMax = (marksMax * 7) / 8;
 /** The most that one pause adds to the age of earlier marks. Otherwise a clock that jumps by a year would thin them all. */
@@ -10,8 +10,8 @@ const pauseMaxMs = 10 * 60_000;
 export type ElapsedTimeMark = Readonly<TimeMark> & { readonly elapsedMs: number };
 
 /**
- * A bounded list of marks in the order of their revisions, which is thinned with age. It takes timestamps as they come, wrong ones
- * too. All members must thin alike, so a change of the rule needs a cluster version.
+ * A bounded list of marks in the order of their revisions, which is thinned with age. It accepts any timestamp, even a
+ * wrong one. All members must thin alike, so a change of the rule needs a cluster version.
  */
 export class TimeMarkList {
   #marks: ElapsedTimeMark[];
@@ -40,7 +40,10 @@ export class TimeMarkList {
     this.#marks = this.#marks.filter((mark) => mark.revision >= revision);
   }
 
-  /** Removes marks that leave no gap, or one of at most this share of its age. The first and the last stay. */
+  /**
+   * Removes each mark whose removal leaves no gap, or a gap of at most `share` of the gap's age. The first and the last
+   * mark stay.
+   */
   #thin(share: number): void {
     const marks = this.#marks;
     const endMs = marks.at(-1)?.elapsedMs ?? 0;

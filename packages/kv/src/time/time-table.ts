@@ -10,28 +10,35 @@ export const logClockName = 'log-clock';
 /** The metadata entry that exists if the cluster was bootstrapped with the default retention. */
 export const defaultRetentionName = 'default-retention';
 
-/** Revisions that last for a shorter time are not all marked. A change of this needs a cluster version. */
+/**
+ * Revisions that follow each other faster than this are not all marked. Changing the value needs a new cluster version.
+ */
 const gapMinMs = 20;
-/** Marks move in blocks of this size out of the entry of the recent ones, so that most commits need not write them all. */
+/**
+ * Marks move from `recent-time-marks` to `time-marks` in blocks of this size, so most commits write only recent ones.
+ */
 const blockMarks = 64;
 
 /** The index of the first entry with a timestamp, and the newest timestamp. */
 export type LogClock = { readonly sinceIndex: number; wallMs: number };
 
-/** The one record of revisions and their timestamps. It never reads a clock: the leader logs the timestamps. */
+/** Maps revisions to their timestamps. It never reads a clock: the leader logs the timestamps. */
 export class TimeTable {
   clock: LogClock | null = null;
   #markList = new TimeMarkList();
-  /** With a `clock`: the current revision and its timestamp, which are not in the timeline yet. */
+  /** With a `clock`: the current revision and its timestamp, which are not in `#markList` yet. */
   #latest: ElapsedTimeMark = origin;
-  /** Whether the newest marks are stored apart, which no release before the timestamps reads. */
+  /** Whether the newest marks have their own metadata entry, which releases without log timestamps do not read. */
   #isSplit = false;
-  /** The last mark of `time-marks` as the engine has it, and their number. */
+  /** The last mark and the number of marks in the engine's copy of `time-marks`. */
   #stored: { readonly last: ElapsedTimeMark | undefined; readonly count: number } | null = null;
   #hasDefaultRetention = false;
   #isChanged = false;
 
-  /** When revisions were the latest, the oldest revision first. Timestamps may go back, because clocks may be wrong. */
+  /**
+   * The times at which revisions were current, the oldest revision first. Timestamps may go back, because clocks may be
+   * wrong.
+   */
   get marks(): readonly Readonly<TimeMark>[] {
     const { marks } = this.#markList;
     if (this.clock === null) return marks;
@@ -110,7 +117,8 @@ export class TimeTable {
     if (!this.#isChanged) return { facts: [], removedFacts: [] };
     const count = this.#olderCount;
     const last = this.#markList.marks[count - 1];
-    // Marks are only added at the end or removed, so the same mark at the same position has the same ones before it.
+    // Marks are only added at the end or removed, so an unchanged last mark and count mean that no older mark has
+    // changed.
     const facts = this.facts(this.#stored?.count !== count || this.#stored.last !== last);
     this.#stored = count > 0 || this.#isSplit ? { last, count } : null;
     this.#isChanged = false;

@@ -34,7 +34,7 @@ export class ModelAuth {
     return copy;
   }
 
-  /** Whether a write may be executed for an author. `keysOf` returns the keys of a lease. */
+  /** The reason to refuse this author's write, or null if it is allowed. `keysOf` returns the keys of a lease. */
   refusalOf(
     body: CommandBody,
     author: Author | undefined,
@@ -58,7 +58,7 @@ export class ModelAuth {
     if (this.#execute(change)) this.revision += 1;
   }
 
-  /** Returns whether the revision of users and roles counts the change. */
+  /** Returns whether the change increments the auth revision. */
   #execute(change: Change): boolean {
     switch (change.$case) {
       case 'enable':
@@ -253,7 +253,7 @@ function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]
   }
 }
 
-/** The last key is before `\u0100`, because keys have one character for each byte. */
+/** `\u0100` sorts after every key, because keys have one character for each byte. */
 function bounds({ key, rangeEnd }: Range): { readonly start: string; readonly end: string } {
   const start = text(key);
   const end = text(rangeEnd);

@@ -24,21 +24,24 @@ import { emptyStore, stateAt, type StoreState, withRecords } from './store-state
 import { changesKeyTwice } from './transaction-rules.ts';
 
 /**
- * The semantics of the whole state machine in the simplest form: those of the keys, and around them leases, alarms,
- * members and the checks of requests.
+ * The semantics of the whole state machine in the simplest form: keys, leases, alarms, members and the validation of
+ * requests.
  */
 export class ModelStore {
   readonly leases = new Map<bigint, { ttlSeconds: number; remainingMs: number }>();
   /** The leases that only carry the time to live of keys. */
   readonly wallClockEnds = new Map<bigint, { endDateMs: number; isShared: boolean }>();
-  /** The wall-clock leases that have lost their keys. No history has the thousands of them that compaction would remove. */
+  /**
+   * The wall-clock leases that have lost their keys. Compaction removes them only when there are thousands, which no
+   * test history reaches.
+   */
   readonly emptied = new Map<bigint, { ttlSeconds: number; endDateMs: number }>();
   readonly members = new Map<bigint, { name: string; clientUrls: readonly string[] }>();
   readonly auth = new ModelAuth();
   readonly #alarms = new Set<string>();
   readonly #sessions = new ModelSessions();
   #state = emptyStore;
-  /** While writes are executed that are durable already, and may not be refused for want of space. */
+  /** Set during writes that are already durable, and so must not be refused for lack of space. */
   #isAcknowledged = false;
   #dateMs: number | undefined;
   #keepsEmptied = false;
@@ -51,7 +54,7 @@ export class ModelStore {
     return this.#state.compactedRevision;
   }
 
-  /** Executes a command with its sequence number in a client session, in the name of a user, and with a wall-clock time, if it has them. */
+  /** Executes a command, optionally in a client session, as a user, and at a wall-clock time. */
   execute(body: CommandBody, session?: SessionStamp, author?: Author, dateMs?: number): ModelOutcome {
     this.#dateMs = dateMs;
     if (body.$case === 'writeBatch') {
@@ -223,7 +226,7 @@ export class ModelStore {
       this.wallClockEnds.set(id, { endDateMs, isShared: false });
       this.emptied.delete(id);
     }
-    // No history has the thousands of leases that the store would leave to the leader.
+    // If thousands of leases lose their keys at once, the store leaves them to the leader. No test history has so many.
     for (const [id, { isShared }] of this.wallClockEnds) {
       const leavesWithKeys = !isShared || (this.#keepsEmptied && hadKeys.has(id));
       if (leavesWithKeys && this.keysOf(id).length === 0) this.#empty(id);

@@ -25,14 +25,14 @@ import type {
 export type Execution = {
   readonly state: StoreState;
   readonly result: StoreResult;
-  /** The TTLs of the leases that it has granted. */
+  /** The TTLs of the leases that the operation has granted. */
   readonly granted?: ReadonlyMap<bigint, number>;
 };
 
 /**
  * Executes operations by the rules of the API on sorted lists, as simply as possible: the real state machine is
  * compared with it, and shares no code with it. Serializable ranges read `state` like others. A put is refused if its
- * lease does not exist. Without `hasLease`, no lease is a reason to refuse.
+ * lease does not exist. Without `hasLease`, leases are not looked up.
  */
 export function execute(
   state: StoreState,

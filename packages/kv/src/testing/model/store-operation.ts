@@ -65,7 +65,7 @@ export type SortTarget = 'key' | 'version' | 'create' | 'mod' | 'value';
 export type Transaction = {
   readonly type: 'transaction';
   readonly compares: readonly Comparison[];
-  /** It fails, because it is the turn of another one. */
+  /** The transaction fails regardless of its comparisons, because a conflicting transaction has the turn. */
   readonly yields?: true;
   readonly success: readonly TransactionOperation[];
   readonly failure: readonly TransactionOperation[];

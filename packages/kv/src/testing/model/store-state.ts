@@ -107,7 +107,7 @@ export function positionOf(records: readonly KeyRecord[], key: string): number {
   return low;
 }
 
-/** The hash leaves out values, because key and revision nearly always determine them. */
+/** The hash leaves out keys, and all but the first 16 bytes of each value. `sameState` compares states in full. */
 function hashState(revision: number, compactedRevision: number, records: readonly KeyRecord[]): number {
   let hash = Math.imul(revision, 0x9e3779b1) ^ Math.imul(compactedRevision + 1, 0x85ebca6b);
   for (const record of records) {

@@ -1,6 +1,6 @@
 import { includes, type KeyRange, type Transaction, type TransactionOperation } from './store-operation.ts';
 
-/** A change that a transaction may make, and its place: a list and an index for each level. */
+/** A change that a transaction may make, and its path: the list and the index at each level of nesting. */
 type Change = {
   readonly path: readonly { readonly list: 'success' | 'failure'; readonly place: number }[];
   readonly kind: 'put' | 'delete';
