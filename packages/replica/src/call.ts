@@ -1,7 +1,7 @@
 import type { Author, SessionStamp } from '@quorate/protocol';
 import type { MonotonicMs } from '@quorate/raft';
 
-/** The part of an AbortSignal that calls need. A server may have its own, because every call needs one. */
+/** The part of an AbortSignal that calls need. Every call needs one, so a server may implement its own. */
 export type CancelSignal = Pick<AbortSignal, 'aborted'> & {
   addEventListener(type: 'abort', listener: () => void, options?: { readonly once: true }): void;
   removeEventListener(type: 'abort', listener: () => void): void;
@@ -13,8 +13,8 @@ export type Call = {
   readonly deadlineMs: MonotonicMs;
   readonly signal?: CancelSignal;
   /**
-   * Requests with the same caller share one caller's part of the read time. Default: a caller of its own, whose request
-   * is not refused for the time that it would wait, because the member's own work must go on in an overload.
+   * Requests with the same caller share one caller's allowance of read time. By default a request is its own caller,
+   * and is never refused for its expected wait, because the member's own work must continue in an overload.
    */
   readonly caller?: object;
   /**
@@ -25,8 +25,8 @@ export type Call = {
   /** The user in whose name a write is executed. None while authentication is off, or for a member's own writes. */
   readonly author?: Author | undefined;
   /**
-   * Checked right before the core gets the write, when it has all earlier writes without a precondition. If it is false,
-   * the write fails with `not-leader` and is in no log.
+   * Checked right before the core gets the write, after the core has received all earlier writes without a
+   * precondition. If the check fails, the write fails with `not-leader` and is in no log.
    */
   readonly precondition?: (() => boolean) | undefined;
 };

@@ -2,7 +2,7 @@ import { messageOf } from '@quorate/protocol/internal/realms';
 
 type Cleanup = () => void | Promise<void>;
 
-/** Closes things in the reverse order of their opening. It is a part of `AsyncDisposableStack`, which Node.js 22 lacks. */
+/** Closes things in the reverse order of their opening. A subset of `AsyncDisposableStack`, which Node.js 22 lacks. */
 export class CleanupStack implements AsyncDisposable {
   #cleanups: Cleanup[] = [];
 

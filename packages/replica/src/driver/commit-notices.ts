@@ -2,20 +2,20 @@ import type { MemberId, Message } from '@quorate/raft';
 import type { Clock, Timer } from '../ports.ts';
 import type { PeerTransport } from '../peers/peer-transport.ts';
 
-/** The longest delay of a notice. Serializable reads at a follower may be so much older. */
+/** The longest delay of a notice. Serializable reads at a follower may be this much more stale. */
 export const noticeDelayMaxMs = 5;
 
 /**
- * Delays the appends that carry only the commit index, for followers at which no client waits for it. Such a notice and
- * its answer cost almost as much CPU time as the entry did, just when the leader has a client to answer. The next
- * append has the commit index too, and replaces it.
+ * Delays commit notices, the appends that carry only the commit index, to followers where no client waits for that
+ * index. A notice and its response cost almost as much CPU time as the entry did, just when the leader has a client to
+ * answer. The next append also carries the commit index, and replaces the notice.
  *
  * This needs no proof, because Raft lets the network delay or lose any message (section 5.1).
  */
 export class CommitNotices {
   readonly #clock: Pick<Clock, 'setTimer'>;
   readonly #transport: Pick<PeerTransport, 'send'>;
-  /** The followers whose last word was that no client waits. Members of earlier releases never say so. */
+  /** The followers that last reported no waiting client. Members of earlier releases never say so. */
   readonly #patient = new Set<MemberId>();
   /** At most one for each peer. */
   readonly #held = new Map<MemberId, Message>();
@@ -27,7 +27,7 @@ export class CommitNotices {
     this.#transport = transport;
   }
 
-  /** Sends messages, except notices that can wait. Keeps their order for each peer. Returns those that were dropped. */
+  /** Sends messages, except notices that can wait. Keeps the order for each peer. Returns the dropped messages. */
   send(messages: readonly Message[]): readonly Message[] {
     const due: Message[] = [];
     for (const message of messages) {

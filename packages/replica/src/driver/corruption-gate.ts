@@ -31,7 +31,10 @@ export class CorruptionGate {
     throw new ReplicaError('corrupt', `${cause}: it serves no data until the alarm is cleared`);
   }
 
-  /** Throws the same error if other members must not fetch snapshots from this one. A stale cluster can still take new members. */
+  /**
+   * Throws `corrupt` if other members must not fetch snapshots from this member. The alarm STALE does not forbid that,
+   * so a stale cluster can still add members.
+   */
   checkGiving(): void {
     if (!this.isUnopposed && this.#isAccused) this.check();
   }

@@ -1,6 +1,8 @@
 import { type DecodedCommand, decodeCommand } from '@quorate/kv';
 
-/** Of shorter commands only the last two are kept: to decode one again is cheaper than to look for it among thousands. */
+/**
+ * Only the last two commands below this size are kept: decoding one again is cheaper than searching among thousands.
+ */
 const keptMinBytes = 4 * 1024;
 /** The most encoded bytes of all commands that are kept. Decoded, they take several times as much. */
 const keptMaxBytes = 1024 * 1024;
@@ -15,7 +17,7 @@ export class DecodedCommands {
   /** In the order of their arrival. */
   readonly #kept: Kept[] = [];
   #bytes = 0;
-  /** When writes come one at a time, a follower learns that one is committed with the next. */
+  /** When writes come one at a time, a follower learns of a write's commit only when the next write arrives. */
   #lastShort: Kept | null = null;
   #previousShort: Kept | null = null;
 
@@ -34,8 +36,8 @@ export class DecodedCommands {
   }
 
   /**
-   * Returns the command of this very array, or undefined if it is not kept. Forgets it and all earlier ones, which were
-   * applied or have not entered the log.
+   * Returns the command that was decoded from this same array object, or undefined if it is not kept. Forgets that
+   * command and all earlier ones, which were applied or have not entered the log.
    */
   take(data: Uint8Array): DecodedCommand | undefined {
     if (data.length < keptMinBytes) return this.#takeShort(data);

@@ -1,11 +1,11 @@
 import type { MonotonicMs } from '@quorate/raft';
 import { Peak } from './peak.ts';
 
-/** A disk or an event loop is slow only after a whole window of being so. */
+/** A disk or an event loop counts as slow only after it has been slow for a whole window of this length. */
 const windowMs = 1500;
 /** The fewest flushes in a window. */
 const windowFlushesMin = 3;
-/** After this time without a flush, the earlier ones say nothing about the disk. */
+/** After this time without a flush, earlier flushes say nothing about the disk. */
 const flushMemoryMs = 10_000;
 
 /** How long the log's disk takes. All times are in milliseconds. */
@@ -52,7 +52,7 @@ export class DiskDelay {
     return nowMs - (this.#writingSinceMs ?? nowMs);
   }
 
-  /** The same in ticks, which stand still with the process. So a stopped process is not taken for a hung disk. */
+  /** `writingMs` in ticks. Ticks stop when the process does, so a stopped process is not mistaken for a hung disk. */
   get writingTicks(): number {
     return this.#writingTicks;
   }
@@ -62,13 +62,13 @@ export class DiskDelay {
     return this.#longest.value;
   }
 
-  /** What the last flush took, or the running one if that is longer. */
+  /** The duration of the last flush, or of the running write if that is longer. */
   recentMs(nowMs: MonotonicMs): number {
     const isKnown = nowMs - this.#last.atMs < flushMemoryMs;
     return Math.max(isKnown ? this.#last.tookMs : 0, this.writingMs(nowMs));
   }
 
-  /** What every flush has taken for a while. It is forgotten before peers forget theirs. */
+  /** The sustained delay: the shortest flush of the last two windows. It expires sooner than the peers' `recentMs`. */
   lastingMs(nowMs: MonotonicMs): number {
     if (nowMs - this.#last.atMs > flushMemoryMs / 2) return 0;
     return Math.min(this.#earlierShortestMs, this.#window?.shortestMs ?? Infinity);

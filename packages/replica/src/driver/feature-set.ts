@@ -9,7 +9,9 @@ type FrequentHook = Exclude<
 /** The features of a member, in the order in which their hooks are called. */
 export class FeatureSet {
   all: Feature[] = [];
-  /** The features that have a hook, for the hooks that every request passes. To ask the others takes time, too. */
+  /**
+   * For each hook on the hot path, the features that implement it. Even skipping the other features would cost time.
+   */
   readonly with: Record<FrequentHook, Feature[]> = {
     prepares: [],
     wallTimeOf: [],
@@ -34,7 +36,7 @@ export class FeatureSet {
     }
   }
 
-  /** A loop over the features that is running still visits this one. */
+  /** A loop that is already iterating over the features still visits the removed one. */
   remove(feature: Feature): void {
     this.all = this.all.filter((each) => each !== feature);
     for (const hook of Object.keys(this.with) as FrequentHook[])

@@ -12,21 +12,21 @@ import type {
 import type { Call } from '../call.ts';
 import type { PeerRequest, ResponseTo } from '../peers/peer-call.ts';
 
-/** The keys that a read is for. They are looked up only where it matters, because each takes some time. */
+/** The keys that a read is for. They are computed only on demand, because that takes time. */
 export type ReadKeys = (() => readonly KeyRange[]) | 'everything';
 
 /** For a read that only confirms the leader, or reads something else than keys. */
 export const noKeys: ReadKeys = () => [];
 
 /**
- * A part of a member that the driver does not know. It is created with the driver, added to it, and implements the
- * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `wallTimeOf`, `admit`, `orders`, `holds`,
- * `queued`, `stop` and `close` are called within an iteration.
+ * A plug-in of the driver, which knows it only by this interface. A feature is created with the driver, added to it,
+ * and implements the hooks that it needs. All hooks except `close` are synchronous. All except `prepares`,
+ * `wallTimeOf`, `admit`, `orders`, `holds`, `queued`, `stop` and `close` are called within an iteration.
  */
 export interface Feature {
   /** The handlers of peers' requests, by type. A rejection becomes a refusal with the error's code. */
   readonly answers?: PeerAnswers;
-  /** Something that must happen before this command is proposed, or null. Rejects if it must not be proposed. */
+  /** A promise to await before this command is proposed, or null. It rejects if the command must not be proposed. */
   prepares?(body: CommandBody, call: Call): Promise<void> | null;
   /** The wall-clock time with which this command is proposed, if it needs one. Only one feature has this hook. */
   wallTimeOf?(body: CommandBody): number | undefined;
@@ -36,16 +36,16 @@ export interface Feature {
   orders?(body: CommandBody, call: Call): Promise<void> | null;
   /** Whether a write of this size must wait. The feature then releases or refuses it in `Driver.writes`. */
   holds?(body: CommandBody, bytes: number): boolean;
-  /** A write has its place in the queue for the log. `answer` settles when it has left that queue, applied or not. */
+  /** Called when a write is queued for the log. `answer` settles when the write has left that queue, applied or not. */
   queued?(body: CommandBody, call: Call, answer: Promise<unknown>): void;
   /**
-   * Whether the core must get this input later. It is offered again in every iteration. The feature may first step the core
-   * with an input of its own. Only proposals and reads are offered, of this member or forwarded by another.
+   * Whether this input must be delayed. A delayed input is offered again in every iteration. The feature may first step
+   * the core with an input of its own. Only proposals and reads are offered, whether local or forwarded.
    */
   delays?(input: Input): boolean;
   /**
-   * Something that must happen before a linearizable read of these keys, or null. Rejects with a ReplicaError at the
-   * call's deadline.
+   * A promise to await before a linearizable read of these keys, or null. It rejects with a ReplicaError at the call's
+   * deadline.
    */
   settles?(keys: ReadKeys, call: Call): Promise<void> | null;
   /** Whether the core must not get this message of a peer. Later features are not asked then. */
@@ -59,13 +59,13 @@ export interface Feature {
   /** Called with each event of a step, except `committed`, which every write causes. Must not step the core. */
   observed?(event: RaftEvent): void;
   /**
-   * Called after each step of the core, and after the three hooks above. Prefer those, because one write takes five steps on a
-   * leader. Must not step the core.
+   * Called after each step of the core, and after `received`, `connected` and `observed`. Prefer those hooks, because
+   * one write takes five steps on a leader. Must not step the core.
    */
   stepped?(input: Input, output: Output): void;
   /** Called when all inputs of the iteration are handled, before messages are sent. May step the core. */
   turn?(): void;
-  /** The core does not get this message, because it makes no sense to this member. */
+  /** Called with a message that has failed `MessageCheck`, and so does not reach the core. */
   refused?(message: Message): void;
   applied?(batch: AppliedBatch): void;
   /** Called with each tick of the core. */
@@ -87,7 +87,7 @@ export type PeerAnswers = {
   ) => Promise<ResponseTo<Extract<PeerRequest, { readonly type: Type }>>>;
 };
 
-/** Gives the proposals that a leader appends their timestamp. */
+/** Adds timestamps to the proposals that a leader appends. */
 export interface Timestamper {
   /** False while this leader waits for the cluster's time. It must then append no command. */
   readonly isReady: boolean;

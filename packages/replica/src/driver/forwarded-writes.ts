@@ -3,14 +3,14 @@ import type { QueueTicket } from '../load-shedder.ts';
 import type { Driver } from './driver.ts';
 import type { AppliedBatch, Feature } from './feature.ts';
 
-/** A forwarded write carries no deadline. A member gives a call this long at most, and two election timeouts. */
+/** A forwarded write carries no deadline. A member allows a call at most this time plus two election timeouts. */
 const timeoutMaxMs = 5000;
-/** The refusal of a more impatient client says nothing about the others. */
+/** The refusal of a client with a shorter timeout than this says nothing about the timeouts of forwarded writes. */
 const timeoutMinMs = 2000;
 
 /**
- * Counts the writes that followers forward in the leader's queue of writes, and refuses them in an overload. A follower
- * sees only its own part of that queue, so it would fill the log with writes for which nobody waits any more.
+ * Counts forwarded writes as part of the leader's write queue, and refuses them in an overload. A follower sees only
+ * its own part of that queue, so it would fill the log with writes for which nobody waits any more.
  */
 export class ForwardedWrites implements Feature {
   readonly #driver: Driver;
@@ -26,7 +26,7 @@ export class ForwardedWrites implements Feature {
     const { core, clock, admission, electionTimeoutMs, memberId } = this.#driver;
     const { from, term, proposals } = message;
     if (core.role !== 'leader' || term !== core.term) return false;
-    // In an overload, they are taken to have as much time as the writes that were refused.
+    // In an overload, assume that forwarded writes have the same timeout as the writes that were refused.
     const tooShortMs = admission.shedder.tooShortMs ?? 0;
     const timeMs = tooShortMs >= timeoutMinMs ? tooShortMs : timeoutMaxMs + 2 * electionTimeoutMs;
     const bytes = proposals.reduce((sum, { data }) => sum + data.length, 0);

@@ -7,7 +7,7 @@ import type { DecodedCommands } from './decoded-commands.ts';
 
 export type MessageCheckOptions = {
   readonly core: Pick<RaftCore, 'findFault'>;
-  /** Gets the commands that a leader sends. */
+  /** Decodes and caches the commands that a leader sends. */
   readonly decoded: Pick<DecodedCommands, 'add'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -41,9 +41,9 @@ export class MessageCheck {
   }
 
   /**
-   * Checks the commands in a message, because every member executes logged commands, and again after each start. A leader
-   * accepts from others only what it accepts from its own clients. A follower accepts everything that this release can
-   * read.
+   * Checks the commands in a message, because every member executes logged commands, and replays them after a restart.
+   * A leader accepts from peers only what it accepts from its own clients. A follower accepts everything that this
+   * release can read.
    */
   #faultInCommands(message: Message): string | null {
     try {

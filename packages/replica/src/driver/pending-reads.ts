@@ -9,7 +9,9 @@ export type ReadOwner = 'client' | 'member';
 type Reader = {
   readonly owner: ReadOwner;
   readonly deadlineMs: MonotonicMs;
-  /** The first request for a read index after its arrival. The answer to that or to any later one serves it. */
+  /**
+   * The id of the first read-index request after this read arrived. The answer to that or any later request serves it.
+   */
   readonly firstId: number;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -21,7 +23,7 @@ type Reader = {
 
 const once = { once: true } as const;
 
-/** The member's own reads are counted apart, up to this limit. Each of its background tasks has only a few under way. */
+/** The member's own reads have this separate limit. Each of its background tasks has only a few in flight. */
 const ownMaxCount = 32;
 
 /** Some readers that wait for the same read index. `index` is null until it is known. */
@@ -96,7 +98,7 @@ export class PendingReads {
       stages: stagesOf(call),
       settled: false,
     };
-    // Behind a request that is under way, the read waits for the peers already.
+    // While a read-index request is in flight, the time that this read waits already counts as waiting for the peers.
     if (this.#asking > 0) reader.stages?.awaitLog('read');
     else reader.stages?.enter('queue');
     signal?.addEventListener('abort', cancel, once);
@@ -192,7 +194,9 @@ export class PendingReads {
     }
   }
 
-  /** Ends the wait of all, for an owner that waits for something else than a read index. */
+  /**
+   * Resolves all reads for which no read index was requested. Gates that use this class only as a wait queue call it.
+   */
   releaseAll(): void {
     for (const reader of this.#unasked) if (this.#settle(reader)) reader.resolve();
     this.#unasked = [];

@@ -7,7 +7,10 @@ export type AdmissionClock = Pick<Clock, 'monotonicMs' | 'defer'> & {
   idleMs?(): number;
 };
 
-/** Abandoned writes are taken for lost when none has joined them for so long. Nobody is told of a lost forwarded write. */
+/**
+ * Abandoned writes count as lost once no further write was abandoned for this long. The loss of a forwarded write is
+ * never reported.
+ */
 const abandonedMaxMs = 10_000;
 /** Up to this size, a write costs the processor little more than its refusal. */
 const smallMaxBytes = 4096;
@@ -17,13 +20,16 @@ const periodMinMs = 250;
 /**
  * Refuses the writes of clients that would wait for too long, from their arrival here until they are applied.
  *
- * It refuses no small write while requests use up the processor. Their retries would take the time that the admitted writes need,
- * so those would stay slow, and the refusals would never end.
+ * It refuses no small write while requests saturate the CPU. The retries of refused writes would take the CPU time that
+ * the admitted writes need, so the admitted writes would stay slow, and the refusals would never end.
  */
 export class WriteAdmission {
   readonly #clock: AdmissionClock;
   readonly shedder: LoadShedder;
-  /** The time that applying has taken in this period. A refusal does save that. */
+  /**
+   * The time spent applying entries in this period. Unlike the cost of handling a request, a refusal does save this
+   * time.
+   */
   applyingMs = 0;
   readonly #abandonedMax: number;
   /** Proposed writes whose callers have gone, by sequence number. The cluster still works on them. */
@@ -42,8 +48,9 @@ export class WriteAdmission {
   }
 
   /**
-   * Whether `count` writes of together `bytes` must be refused. Otherwise each takes a ticket of `shedder`. Clients rely on the order
-   * of writes that they send together, so those right behind a refused one are refused, too.
+   * Whether `count` writes with a total size of `bytes` must be refused. If not, each must take a ticket from
+   * `shedder`. Clients rely on the order of writes that they send together, so a caller's writes right behind a refused
+   * write are refused too.
    */
   refuses({ caller, deadlineMs }: Call, bytes: number, count = 1): boolean {
     const refused = this.#refused;
@@ -58,7 +65,10 @@ export class WriteAdmission {
     return true;
   }
 
-  /** `ticket` is undefined if no caller waits for the write. Abandoned writes that it has overtaken are in no queue. */
+  /**
+   * Called for an applied write. `ticket` is undefined if no caller waits for it. Earlier abandoned writes are
+   * forgotten: this write has overtaken them, so they are no longer queued anywhere.
+   */
   applied(sequence: number, ticket = this.#takeAbandoned(sequence)): void {
     if (this.#abandoned.size > 0) this.forgetAbandoned(sequence);
     if (ticket !== undefined) this.shedder.serve(ticket);

@@ -3,7 +3,7 @@ import type { Condition } from '../peers/peer-call.ts';
 
 /** A delay below this is never a reason to hand over, in milliseconds. */
 export const slowMinMs = 50;
-/** A member is far behind another if it takes this many times as long. */
+/** A member is far behind another if its delay is this many times as long. */
 const farFactor = 4;
 /** The most committed entries that a successor may lack, because the leader takes no writes until it has them. */
 const lagMaxEntries = 1000;
@@ -21,7 +21,10 @@ export type Conditions = ReadonlyMap<MemberId, Condition>;
 
 type Leader = Pick<RaftStatus, 'configuration' | 'peers' | 'commit'>;
 
-/** Whether a quorum without this member is far quicker than `delayMs`. Otherwise the others would have to wait for it, too. */
+/**
+ * Whether a quorum without this member is far quicker than `delayMs`. If not, another leader would have to wait for
+ * this member too.
+ */
 export function isFarBehindQuorum(
   configuration: RaftStatus['configuration'],
   delayMs: number,
@@ -30,7 +33,9 @@ export function isFarBehindQuorum(
   return isQuorum(configuration, (id) => isFarBehind(delayMs, conditions.get(id)?.delayMs ?? Infinity));
 }
 
-/** The voter that should lead instead of an unhealthy leader, or null. A hung disk is worse than a handover too many. */
+/**
+ * The voter that should lead instead of an unhealthy leader, or null. A hung disk is worse than a needless handover.
+ */
 export function healthySuccessor(
   leader: Leader,
   impairment: Impairment,

@@ -14,17 +14,20 @@ import {
   slowMinMs,
 } from './handover-rules.ts';
 
-/** A leader's write hangs after this time, or after so many times the longest flush of the last minutes. */
+/** A leader's write counts as hung after both `hangMinMs` and `hangFactor` times the longest recent flush. */
 const hangMinMs = 400;
 const hangFactor = 2.5;
-/** The time between two questions to the peers, and for which a new leader leads unless its disk hangs. */
+/** The time between two polls of the peers. A new leader also leads for at least this long, unless its disk hangs. */
 const askingPauseMs = 1000;
 /** The time between two handovers of one member. A transfer that fails holds writes back for an election timeout. */
 const handoverPauseMs = 10_000;
 /** For how long a member declines to lead after its start, and after any transfer: it may be about to stop or leave. */
 const restAfterStartMs = 2000;
 const restAfterTransferMs = 10_000;
-/** The same after it has handed over leadership. It doubles each time, because the load that made it slow may follow the leader. */
+/**
+ * For how long a member declines to lead after a handover for bad health. The time doubles with each such handover,
+ * because the load that made the member slow may follow the leader.
+ */
 const restAfterHandoverMinMs = 30_000;
 const restAfterHandoverMaxMs = 10 * 60 * 1000;
 
@@ -60,7 +63,7 @@ export class Health implements Feature {
   /** Priorities change only with a restart, so a leader asks only until it knows that no voter has a higher one. */
   #mayBeOutranked = false;
   #isHangLogged = false;
-  /** What the peers have said since the disk hangs. */
+  /** Whether the last poll during the current disk hang found a far quicker quorum without this member. */
   #areOthersWell = false;
 
   constructor(driver: Driver) {
@@ -142,7 +145,10 @@ export class Health implements Feature {
       : { reason: 'slow-event-loop', delayMs: loopMs };
   }
 
-  /** A member judges itself by its lasting delay and tells others its latest, so equally slow members never look better. */
+  /**
+   * A member judges itself by its sustained delay but reports its latest delay, so an equally slow peer never looks
+   * better.
+   */
   #condition(): Condition {
     const { clock, persister, corruptionGate } = this.#driver;
     const nowMs = clock.monotonicMs();
@@ -157,7 +163,7 @@ export class Health implements Feature {
     const isLeader = this.#driver.core.role === 'leader';
     const impairment = isLeader ? this.#impairment(nowMs) : null;
     const isUrgent = impairment?.reason === 'hung-disk' && this.#mayHandOver(impairment, nowMs);
-    // The first question about a hung write does not wait for the pause after one about something else.
+    // A hung write shortens the pause, so that an earlier poll about something else does not delay the handover.
     if (nowMs - this.#askedMs < (isUrgent ? hangMinMs : askingPauseMs)) return false;
     if (this.diskHungMs > 0) return true;
     return isLeader && (impairment !== null || this.#mayBeOutranked) && this.#mayHandOver(impairment, nowMs);
@@ -187,7 +193,9 @@ export class Health implements Feature {
     if (to !== null) this.#handOver(to, healthy === null ? null : impairment, conditions, nowMs);
   }
 
-  /** Asks the other voters. Those that do not answer soon are missing, and so are those of earlier releases. */
+  /**
+   * Polls the other voters. The result omits voters that do not answer in time, and voters that run earlier releases.
+   */
   async #ask(): Promise<Conditions> {
     const { core, clock, memberId, options, electionTimeoutMs } = this.#driver;
     const call = { deadlineMs: clock.monotonicMs() + Math.max(2 * options.tickMs, electionTimeoutMs / 5) };

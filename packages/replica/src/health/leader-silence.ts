@@ -10,13 +10,16 @@ const pauseFactor = 2.5;
  * Tells the core that its leader is silent before the election timeout has passed, if the messages of leaders have come
  * steadily. The timeout only has to be much longer than the time between heartbeats (Raft, section 5.6).
  *
- * Pauses are measured by the clock and silence in ticks. So if this member is held up itself, it only gets more patient.
+ * Pauses are measured by the clock and silence in ticks. So a stall of this member itself only makes it wait longer.
  */
 export class LeaderSilence implements Feature {
   readonly #driver: Driver;
   readonly #silenceMinMs: number;
   readonly #longestPause: Peak;
-  /** The last message of each recent leader. One that was replaced needlessly is heard again, and its pause counts. */
+  /**
+   * The last message of each recent leader. A leader that was replaced needlessly is heard from again, and its pause
+   * then counts.
+   */
   readonly #heard = new Map<MemberId, { readonly term: Term; atMs: MonotonicMs }>();
   /** For how many ticks this member has known a leader. */
   #observedTicks = 0;

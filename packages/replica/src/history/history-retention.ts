@@ -10,7 +10,7 @@ import { ClockUncertainty, markOffsetMs } from '../time/clock-policies.ts';
 import { revisionOfAge } from './read-time-marks.ts';
 import type { RevisionTimes } from './revision-times.ts';
 
-/** As in etcd: the longest time between two compactions by age, and that between two by number. */
+/** As in etcd: the longest interval between compactions by age, and the interval between compactions by number. */
 const periodicIntervalMaxMs = 3_600_000;
 const revisionIntervalMs = 5 * 60_000;
 const checkIntervalMaxMs = 2_000;
@@ -19,8 +19,8 @@ const worthwhileShare = 1 / 24;
 const proposalTimeoutMs = 10_000;
 
 /**
- * Compacts history by its age or by the number of revisions. The leader decides from the replicated state, and looks as soon
- * as it leads. So the rule also holds for a program that runs for a second.
+ * Compacts history by its age or by the number of revisions. The leader decides from the replicated state, and checks
+ * as soon as it is elected. So retention also works in a program that runs for only a second.
  */
 export class HistoryRetention implements Feature {
   readonly #driver: Driver;
@@ -60,7 +60,7 @@ export class HistoryRetention implements Feature {
     } catch (error) {
       if (driver.isStopped) return;
       if (!(error instanceof ReplicaError || error instanceof StoreError)) return driver.fail(error);
-      // With `compacted`, somebody else was faster.
+      // With `compacted`, another member or a client has compacted first.
       const level = error.code === 'compacted' ? 'debug' : 'warn';
       driver.logger[level]({ err: error }, 'could not compact old revisions, will try again later');
     }
@@ -91,7 +91,7 @@ export class HistoryRetention implements Feature {
     return byAge - compactedRevision >= (revision - compactedRevision) * worthwhileShare ? byAge : 0;
   }
 
-  /** 0 if the voters do not tell the wall-clock time. */
+  /** The newest revision that is at least `ageMs` old. 0 if the voters' wall-clock time cannot be measured. */
   async #revisionOfAge(ageMs: number): Promise<number> {
     const { store } = this.#driver;
     if (store.revision <= Math.max(store.compactedRevision, 1)) return 0;

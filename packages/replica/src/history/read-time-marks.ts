@@ -2,7 +2,10 @@ import type { RevisionSpan, TimeMark } from '@quorate/protocol';
 
 type Mark = Readonly<TimeMark>;
 
-/** When revisions were the latest, the oldest first. Spans do not overlap: a stretch with a wrong timestamp becomes a gap. */
+/**
+ * The time spans in which revisions were current, the oldest first. Spans do not overlap: a stretch with a wrong
+ * timestamp becomes a gap.
+ */
 export function spansOf(marks: readonly Mark[], nowMs: number): RevisionSpan[] {
   const spans: RevisionSpan[] = [];
   for (const { revision, dateMs } of inOrder(marks.filter((mark) => mark.dateMs <= nowMs))) {
@@ -42,8 +45,8 @@ function inOrder(marks: readonly Mark[]): Mark[] {
 }
 
 /**
- * The newest revision that is known to be `ageMs` old, or else the compacted one. A timestamp in the future says nothing. A young
- * mark protects all later revisions, whatever their timestamps.
+ * The newest revision that is known to be `ageMs` old, or else the compacted one. Timestamps in the future are ignored.
+ * A mark younger than `ageMs` protects all later revisions, whatever their timestamps.
  */
 export function revisionOfAge(
   marks: readonly Mark[],

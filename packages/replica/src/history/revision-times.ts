@@ -5,7 +5,7 @@ import type { RevisionNotes } from '../time/legacy/revision-notes.ts';
 import type { Timestamps } from '../time/timestamps.ts';
 import { spansOf } from './read-time-marks.ts';
 
-/** Reads when revisions were the latest (DESIGN.md, "History and its times"). */
+/** Reads the times at which revisions were current (DESIGN.md, "History and its times"). */
 export class RevisionTimes {
   readonly #driver: Driver;
   readonly #timestamps: Timestamps;
@@ -24,7 +24,7 @@ export class RevisionTimes {
     const spans = this.#timestamps.isOn
       ? this.#loggedSpans()
       : spansOf(this.#notes.marks(wallMs - clock.monotonicMs()), Math.ceil(wallMs));
-    // With the newest marks they may be too many. Every second one of the oldest goes.
+    // The newest marks may push the spans over the limit. Drop every second span among the oldest.
     const excess = spans.length - marksMax;
     return spans.filter((_, index) => index >= 2 * excess || index % 2 === 0);
   }
@@ -34,12 +34,15 @@ export class RevisionTimes {
     return this.#timestamps.isOn ? this.#driver.store.times.marks : this.#notes.marks(offsetMs);
   }
 
-  /** The current revision lasts until now on a leader with nothing to apply, and on such a follower until it last heard the leader. */
+  /**
+   * On a member with nothing left to apply, the span of the current revision extends to now if the member leads, and
+   * otherwise to when it last heard from the leader.
+   */
   #loggedSpans(): RevisionSpan[] {
     const { core, store, options, leaderCommit } = this.#driver;
     const { role, log, election } = core.state;
     const nowMs = Math.floor(this.#timestamps.nowMs());
-    // A timestamp is the end of its millisecond.
+    // Timestamps are rounded up to the end of their millisecond, so a mark may be 1 ms ahead of `nowMs`.
     const marks = store.times.marks.map((mark) =>
       mark.dateMs === nowMs + 1 ? { ...mark, dateMs: nowMs } : mark,
     );

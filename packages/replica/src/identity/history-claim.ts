@@ -8,7 +8,7 @@ import { branchPoint, differAt, repeatTerm } from './lineage.ts';
  * which holds only among members of one timeline: see DESIGN.md, "Timelines".
  */
 export type HistoryClaim = {
-  /** 0n if its log has none. */
+  /** The history id, or 0n if the member's log has none. */
   readonly id: bigint;
   /** The log index of the entry that has the id; 0 without one. */
   readonly index: number;
@@ -18,11 +18,11 @@ export type HistoryClaim = {
   readonly durableCommit: number;
   /** The starts of the latest terms in its log. Absent from releases before cluster version 6. */
   readonly lineage?: Lineage | undefined;
-  /** The revision of its state machine. Absent from those releases too, and while it restores that. */
+  /** The revision of its state machine. Absent before cluster version 6, and while the state machine is restored. */
   readonly revision?: number | undefined;
 };
 
-/** A message between members. Those of earlier releases have neither field. */
+/** A message between members. Messages from earlier releases have neither field. */
 export type StampedMessage = Message & {
   /** The sender's claim when it made the message. */
   history?: HistoryClaim | undefined;
@@ -30,7 +30,7 @@ export type StampedMessage = Message & {
   receiverCommit?: number | undefined;
 };
 
-/** A request between members. One of an earlier release has no claim. */
+/** A request between members. A request from an earlier release has no claim. */
 export type StampedRequest = PeerRequest & { readonly history?: HistoryClaim | undefined };
 
 /** The claim of a member that knows only what its identity file says. */
@@ -46,7 +46,10 @@ export function areOfOtherTimelines(one: HistoryClaim, other: HistoryClaim): boo
   return haveCommittedApart(one, other) || repeatTerm(one.lineage, other.lineage);
 }
 
-/** Whether the log of `other` provably lacks the entry at `index` in the log of `own`, even if it grows by the entries of its last term. */
+/**
+ * Whether `other` provably lacks the entry that `own` has at `index`, even if `other` gets more entries of its last
+ * term.
+ */
 export function lacksEntry(other: HistoryClaim, own: HistoryClaim, index: number): boolean {
   return (
     own.lineage !== undefined && other.lineage !== undefined && differAt(own.lineage, other.lineage, index)
@@ -64,15 +67,18 @@ function haveCommittedApart(one: HistoryClaim, other: HistoryClaim): boolean {
   return lacksEntry(one, other, Math.min(one.durableCommit, other.durableCommit));
 }
 
-/** A member of the same timeline has no other committed id, and has this one once it has committed the entry at its index. */
+/**
+ * Whether `claim` rules out `other`, whose id differs. Within one timeline, no member has a different committed id, and
+ * every member that has committed the entry at `claim.index` has the id of `claim`.
+ */
 function excludes(claim: HistoryClaim, other: HistoryClaim): boolean {
   return claim.isCommitted && (other.isCommitted || other.durableCommit >= claim.index);
 }
 
 /**
- * Whether a leader's message would join two logs that differ in their ids. Logs of one timeline that agree in the term of an
- * entry are equal up to it (Raft, section 5.3), so they have the same id if either has one up to there. `termAt` is of the
- * receiver's log, whose id is not committed.
+ * Whether a leader's message would join two logs that differ in their ids. Logs of one timeline that agree in the term
+ * of an entry are equal up to it (Raft, section 5.3), so if either has a history id up to that entry, both have the
+ * same id. `termAt` reads the receiver's log, whose id is not committed.
  */
 export function wouldSplice(
   message: Message,

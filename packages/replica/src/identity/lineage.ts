@@ -25,7 +25,7 @@ export function repeatTerm(one: Lineage, other: Lineage): boolean {
   return other.starts.some(({ term, id }) => (ids.get(term) ?? id) !== id);
 }
 
-/** The first start that only one of two logs has. They are equal before it. */
+/** The first term start that only one of two logs has. The logs are equal before it. */
 export function branchPoint(one: Lineage, other: Lineage): TermStart | undefined {
   const onlyIn = (own: Lineage, theirs: Lineage): TermStart[] =>
     own.starts.filter(({ index, id }) => (termIdAt(theirs, index) ?? id) !== id);

@@ -9,11 +9,11 @@ type Parts = Pick<ReplicaOptions, 'data' | 'store' | 'log' | 'random'>;
 
 const unknown: Lineage = { starts: [], isPartial: true };
 
-/** Follows the starts of this member's terms through its state machine and the rest of its log. */
+/** Tracks the term starts that this member has, in its state machine and in the unapplied rest of its log. */
 export class OwnLineage {
   readonly #parts: Parts;
   #current: Lineage = unknown;
-  /** The state machine's part of it. */
+  /** The part of the lineage that the state machine holds. */
   #applied: Lineage = unknown;
   /** The term of the last entry that was looked at. Only the first entry of a term can be a start. */
   #lastTerm = 0;
@@ -30,7 +30,7 @@ export class OwnLineage {
   /** Reads the starts that are not applied yet. Rejects with a StorageError. */
   async readLog(): Promise<void> {
     const { store, log } = this.#parts;
-    // Otherwise the state machine is still to be restored from a snapshot.
+    // A state machine that is incomplete or ends before the log begins must still be restored from a snapshot.
     const joinsLog = !store.isIncomplete && store.appliedIndex + 1 >= log.firstIndex;
     const entries: Entry[] = [];
     for (const { firstIndex } of log.recovered.terms) {
@@ -57,7 +57,7 @@ export class OwnLineage {
     if (core.state.installing === null && lineageOf(store) !== this.#applied) this.installed(core);
   }
 
-  /** These entries replace those from their first index on. */
+  /** Called with appended entries, which overwrite the log from their first index on. */
   appended(entries: readonly Entry[]): void {
     const firstIndex = entries[0]?.index ?? Infinity;
     const { starts, isPartial } = this.#current;
@@ -72,8 +72,8 @@ export class OwnLineage {
   }
 
   /**
-   * The command with which this member begins its term as the leader. Null unless it knows that the cluster version allows that,
-   * for which it need not have applied the raise again since its start.
+   * The command with which this member begins its term as the leader. Null unless the member knows that the cluster
+   * version allows the command. It may know that without having replayed the version raise since its start.
    */
   firstCommand(term: Term, index: LogIndex): Uint8Array | null {
     const { store, data, random } = this.#parts;

@@ -24,10 +24,12 @@ export class OwnTimeline {
   readonly #parts: Parts;
   /** Null while the state machine is being restored. */
   #core: RaftCore | null = null;
-  /** The first start in the log, or the committed one. */
+  /** The committed start of the timeline, or else the first start in the log. */
   #start: Start | null;
   #isCommitted: boolean;
-  /** The commit index at the member's start. The store must reach it before it shows all that the disk has. */
+  /**
+   * The commit index at the member's start. Until the store has applied it, the store lacks data that is on the disk.
+   */
   #recoveredCommit = Infinity;
   #claim: HistoryClaim;
 
@@ -57,12 +59,18 @@ export class OwnTimeline {
     this.#update(commit, commit);
   }
 
-  /** The same object until something changes. Once the id is committed, its commit index and revision follow only at each tick. */
+  /**
+   * The same object until something changes. Once the id is committed, the claim's commit index and revision are
+   * refreshed only at each tick.
+   */
   get claim(): HistoryClaim {
     return this.#claim;
   }
 
-  /** The claim without the delay of a tick. A peer judges by a greeting's revision which writes it lacks, and may get no second one. */
+  /**
+   * The claim, refreshed now. A peer infers from the revision in a greeting which writes it lacks, and may get no
+   * second greeting.
+   */
   presentClaim(): HistoryClaim {
     const core = this.#core;
     if (core !== null) {
@@ -132,7 +140,7 @@ export class OwnTimeline {
   }
 
   #appended(entries: readonly Entry[]): void {
-    // Entries replace those from their first index on.
+    // Appended entries overwrite the log from their first index on.
     if ((entries[0]?.index ?? Infinity) <= (this.#start?.index ?? 0)) this.#start = null;
     for (const entry of entries) {
       if (this.#start !== null) return;

@@ -17,20 +17,24 @@ import { type HistoryClaim, lacksEntry, type StampedMessage } from './history-cl
 import { termIdAt } from './lineage.ts';
 import type { OwnTimeline } from './own-timeline.ts';
 
-/** No cluster has so many members. The claims of removed ones go when there are more. */
+/**
+ * More than any cluster has members. At this number all claims are forgotten, which discards those of removed members.
+ */
 const peersMax = 64;
 
 /**
- * An initial member publishes itself only when it has a leader's first entry. The greeting tells an empty directory that its
- * member has published, but a peer that has just started accepts the connection before it has applied that. So its messages say
- * it too, by this index. A member that has joined may publish with an empty log, so only unpublished directories heed it.
+ * An initial member publishes itself only after it has a leader's first entry, so a published member has had at least
+ * this index. A peer's greeting tells an empty directory that its member has published before. But a peer that has just
+ * started accepts the connection before it has applied the publication, so its messages also carry this index. A member
+ * that joined later may publish with an empty log, so only unpublished directories act on this index.
  */
 const publishedIndex = 2;
 
 /**
- * Notices that this member's disk was set back, as to a snapshot of its virtual machine. It has forgotten entries and maybe
- * votes (Raft, figure 2: "persistent state"), so it is treated like a member with a damaged log. Each member remembers how far
- * its peers have had the committed entries on their disks, and tells them in its messages.
+ * Detects that this member's disk was rolled back, for example to a snapshot of its virtual machine. The member has
+ * then forgotten entries and maybe votes (Raft, figure 2: "persistent state"), so it is treated like a member with a
+ * damaged log. Each member remembers the last committed entry that each peer has had on disk, and sends that index in
+ * its messages to the peer.
  */
 export class RollbackGuard implements Feature {
   readonly #driver: Driver;
@@ -47,7 +51,7 @@ export class RollbackGuard implements Feature {
     this.#membership = membership;
   }
 
-  /** The timeline guard comes first, so the message is of this member's timeline. */
+  /** `TimelineGuard` runs first, so the message belongs to this member's timeline. */
   drops(message: StampedMessage): boolean {
     if (this.#stopping !== null) return true;
     const { from, history, receiverCommit = 0 } = message;
@@ -79,8 +83,8 @@ export class RollbackGuard implements Feature {
   }
 
   /**
-   * Whether the peer has committed all that this member has. Only then may this member's data be replaced: otherwise it may be the
-   * real data, and what the peer remembers may have been an old copy's.
+   * Whether the peer has committed all that this member has. Only then may this member's data be replaced: otherwise
+   * this member may have the real data, and the peer may remember an old copy that ran in its place.
    */
   #isPrefixOf(peer: HistoryClaim): boolean {
     const { commit } = this.#driver.core;
@@ -102,7 +106,7 @@ export class RollbackGuard implements Feature {
   #lose(witness: MemberId, lostIndex: LogIndex): void {
     const { options, core } = this.#driver;
     const directory = options.data?.directory;
-    // The directory is new, so the member has run with another one.
+    // The directory is new, so the member has run before with another directory.
     if (this.#isUnpublished) return this.#membership.knownBefore(witness);
     const { memberId } = options;
     const [peerUrl = 'URL'] = core.configuration.addresses.find(({ id }) => id === memberId)?.peerUrls ?? [];
@@ -121,7 +125,10 @@ export class RollbackGuard implements Feature {
   }
 }
 
-/** A receiver without the previous entry rejects an append. Leaving the field out lets all followers get the same bytes. */
+/**
+ * A receiver without the previous entry rejects an append. So `receiverCommit` can be left out up to that index, which
+ * lets all followers get the same bytes.
+ */
 function impliedIndex(message: Message): number {
   return message.type === 'append-request' ? message.previousIndex : 0;
 }

@@ -26,16 +26,16 @@ import {
 } from './history-claim.ts';
 import type { OwnTimeline } from './own-timeline.ts';
 
-/** For so many election timeouts, a member that has met another timeline waits for its first leader. */
+/** A member that has met another timeline waits this many election timeouts for its first leader. */
 const leaderlessTimeouts = 5;
 
-/** The members of another branch learn what this one has when they connect, which they try every second. */
+/** Members of another branch retry connecting every second. This wait lets them learn what this member has. */
 const branchWaitMinMs = 3_000;
 
 /** The part of `StaleAlarm` that the guard needs. */
 type Alarm = { report(report: StaleReport): void };
 
-/** A peer of another timeline. The summary of its data is null while this member asks for that. */
+/** A peer of another timeline. The summary of its data is null until the peer has answered the request for it. */
 type Foreigner = { readonly claim: HistoryClaim; readonly summary: string | null };
 
 /**
@@ -86,7 +86,8 @@ export class TimelineGuard implements Feature {
     const { core } = this.#driver;
     const termAt = (index: number): number | null => core.termAt(toLogIndex(index));
     const lacksCommit = lacksEntry(sender, own, core.commit);
-    // A leader has all committed entries (Raft, section 5.4.3), unless members that have forgotten them have elected it.
+    // A leader has all committed entries (Raft, section 5.4.3), unless it was elected by members that had forgotten
+    // them.
     const isFalseLeader = lacksCommit && leaderMessages.has(message.type) && message.term >= core.term;
     if (isFalseLeader) this.#hasHadLeader = false;
     if (
@@ -107,7 +108,10 @@ export class TimelineGuard implements Feature {
     return true;
   }
 
-  /** The core refuses a leader whose log contradicts committed entries. Those of a member without an id can be another bootstrap's. */
+  /**
+   * The core refuses a leader whose log contradicts this member's committed entries. If this member has no history id,
+   * those entries can come from another bootstrap.
+   */
   refused({ type, from, history }: StampedMessage): void {
     const hasEntries = type === 'append-request' || type === 'snapshot-request';
     if (hasEntries && history?.isCommitted === true && history.id !== this.#own.claim.id)
@@ -168,8 +172,8 @@ export class TimelineGuard implements Feature {
   }
 
   /**
-   * Writes the id to the identity file before the entries of this step, which this member then acknowledges. The log's own
-   * commit index reaches the disk later, and after a crash the id would look like one that a leader may replace.
+   * Writes the id to the identity file before this step's entries are written and acknowledged. The log's own commit
+   * index reaches the disk later, and after a crash the id would look like one that a leader may replace.
    */
   #record(): void {
     this.#isRecorded = true;
@@ -182,7 +186,10 @@ export class TimelineGuard implements Feature {
     });
   }
 
-  /** Notes a peer whose message shows another timeline. It refuses any call, and describes its data in the refusal. */
+  /**
+   * Notes a peer whose message shows another timeline. Such a peer refuses any call with a summary of its data, so a
+   * ping fetches that summary.
+   */
   #suspect(peer: MemberId, claim: HistoryClaim): void {
     const known = this.#foreign.get(peer);
     this.#note(peer, { claim, summary: known?.summary ?? null });
@@ -226,8 +233,9 @@ function standingOf(peer: MemberId): string {
 }
 
 /**
- * Whether the core could vote for the sender, or follow it. Other messages must reach the core, which refuses them itself: without
- * their terms and its answers, a candidate that is behind could stay ahead in terms and prevent every election.
+ * Whether the core could vote for the sender, or follow it. Other messages must reach the core, which refuses them
+ * itself: if the core never saw their terms or answered them, a candidate with a stale log could keep a higher term and
+ * prevent every election.
  */
 function couldLead(message: Message, core: RaftCore): boolean {
   const { type, term } = message;

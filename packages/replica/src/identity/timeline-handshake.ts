@@ -9,13 +9,16 @@ export type TimelineHandshake = {
   claim(): HistoryClaim;
   /** See `OwnTimeline.summary`. */
   summary(): string | null;
-  /** The process at a peer's address has refused this member for its timeline, and has described its own data. */
+  /**
+   * The process at a peer's address has refused this member because their timelines differ, and has described its own
+   * data.
+   */
   met(peer: MemberId, summary: string, claim: HistoryClaim): void;
 };
 
 type TalkingEvents = PeerEvents & { readonly history?: TimelineHandshake };
 
-/** Null for events that no replica has made. */
+/** Null if `events` does not come from a replica. */
 export function timelineHandshakeOf(events: TalkingEvents): TimelineHandshake | null {
   return events.history ?? null;
 }

@@ -23,12 +23,12 @@ const pauseMs = 1_000;
  * A CORRUPT alarm isolates the member that it names, or all members (0): it serves no data while the alarm stands. Any
  * client may raise one, so it proves nothing. `CorruptionCheck` examines it.
  *
- * A STALE alarm may name a member that has other data. If that member applies the alarm, the operator has given it this cluster's
- * data, so it clears the alarm.
+ * A STALE alarm may name a member that has other data. That member can apply the alarm's entry only after the operator
+ * has given it this cluster's data, so it then clears the alarm.
  */
 export class Alarms implements Feature {
   readonly #driver: Driver;
-  /** Null if it is turned off. */
+  /** Null if compaction at the quota is turned off. */
   readonly #compaction: QuotaCompaction | null;
   readonly #largest: LargestPrefixes;
   readonly #meter: QuotaMeter;
@@ -116,7 +116,8 @@ export class Alarms implements Feature {
             advice`alarm NOSPACE: ${this.#usedBytes} bytes are in use and the quota is ${this.#quotaBytes}; writes are refused until you ${remedy}, or raise ${setting('quota-backend-bytes')}`,
           ),
         );
-        // It ends with the member's reads, and the alarm must be able to clear meanwhile.
+        // Not awaited, because the alarm must be able to clear meanwhile. The measurement stops with the member's other
+        // reads.
         void this.#logLargest();
       } else {
         logger.info(figures, 'an alarm is cleared');

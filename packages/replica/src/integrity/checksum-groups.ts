@@ -13,13 +13,14 @@ export type Finding = {
  * Groups the members that have the same data, as far as a slice and the counters show. `own` is the finding of the member
  * that has asked.
  *
- * A majority makes another member replace its data. So members whose counters contradict those of `own` form a group only
- * if their counters and their checksums are equal. That both have less does not show that they have the same.
+ * A majority makes another member replace its data. So members whose counters contradict those of `own` form a group
+ * only if their counters and their checksums are equal. Two members that both have less than `own` need not have the
+ * same data.
  */
 export function groupFindings(own: Finding, others: readonly Finding[]): readonly (readonly MemberId[])[] {
   const hasMore = ({ counters }: Finding): boolean => fallsShort(own.counters, counters);
   const differs = (other: Finding): boolean => hasMore(other) || fallsShort(other.counters, own.counters);
-  // The slice lacks what another member has in addition. Only equal counters show that a third one lacks it too.
+  // The slice does not cover a peer's extra records. Only equal counters show that a third member lacks them too.
   const isWitness = ({ counters }: Finding): boolean =>
     !others.some(hasMore) || (counters !== undefined && fitsExactly(counters, own.counters));
   const dissenters = Map.groupBy(others.filter(differs), ({ id, checksum, counters }) =>
@@ -41,8 +42,9 @@ function fitsExactly(counters: StoreCounters, own: StoreCounters | undefined): b
 /**
  * Groups the members that have the same records. Those that cannot be compared are in no group.
  *
- * A member of an earlier release may have sent the checksum of only the tail of the slice. It belongs to the members
- * with that tail. If these differ before the tail, it cannot tell which of them are right, and is in no group.
+ * A member of an earlier release may have sent the checksum of only the tail of the slice. It is grouped with the
+ * members that have that tail. If those members differ before the tail, its checksum cannot decide between them, and it
+ * is in no group.
  */
 export function groupByChecksum(findings: readonly Finding[]): readonly (readonly MemberId[])[] {
   const checksums = findings.map(({ checksum }) => checksum).filter((checksum) => checksum !== null);

@@ -25,13 +25,13 @@ type Slice = {
   readonly compactedRevision: number;
 };
 
-/** The number of records in a slice. It takes each member a few milliseconds, in steps of one. */
+/** The number of records in a slice. A slice takes each member a few milliseconds, in steps of about 1 ms. */
 export const sliceMaxRecords = 1024;
 /** A slice of large values ends earlier, so that an idle member does not read its whole store every second. */
 const sliceMaxBytes = 4 * 1024 * 1024;
 /** The time limit for comparing one slice, in milliseconds. */
 const roundMs = 5_000;
-/** For so many ticks a member waits for entries that the caller has applied. Under load it is always a little behind. */
+/** The most ticks that a member waits for entries that the caller has applied. Under load it always lags a little. */
 const catchUpTicksMax = 3;
 
 /** The result of comparing one slice. */
@@ -52,16 +52,16 @@ type Comparison = {
  * voters have answered and there is no majority, it is unknown which data is right, and the alarm concerns the whole
  * cluster.
  *
- * The majority is one of the voters, as for entries. So it can always be compared: it has the log, while other members
- * may wait for a snapshot, which an accused member does not give.
+ * The majority is a quorum of the voters, as for log entries. Such a quorum can always be compared, because it has the
+ * log. Other members may be waiting for a snapshot, which an accused member does not serve.
  *
  * A slice is a range of positions at a compacted revision. Its records are the same on all members, however far each
  * has applied the log (see `RecordDigest`). They are read from the engine, so the check also finds changes on the disk.
  * Members also compare their `StoreCounters`, which show a member that lacks records at the end.
  *
  * An alarm is only an accusation. The accused member compares all its records without pauses. If the whole cluster is
- * accused, the leader does. If a majority has the same records, the alarm is cleared. If a majority has other records,
- * the member needs another state machine.
+ * accused, the leader does that. If a majority has the same records, the alarm is cleared. If a majority has other
+ * records, the member's state machine must be replaced.
  */
 export class CorruptionCheck implements Feature {
   readonly answers: PeerAnswers = {
@@ -152,7 +152,8 @@ export class CorruptionCheck implements Feature {
       const hasMajority = (this.#hasMajority || slice.firstPosition === 1) && majority !== undefined;
       if (majority?.includes(memberId) === false) {
         this.#opposed();
-        // This member may have the only copy of what the others lack. So they must agree in every slice of a pass.
+        // This member may have the only copy of records that the majority lacks. So repair it only after a majority has
+        // agreed in every slice of a pass.
         const hasMore = answers.some(
           (other) => majority.includes(other.id) && fallsShort(other.counters, counters),
         );
@@ -201,7 +202,7 @@ export class CorruptionCheck implements Feature {
     };
   }
 
-  /** A pass that cannot clear the alarm any more begins again. While others write, it would otherwise follow them for ever. */
+  /** A pass that cannot clear the alarm restarts after its last slice, or it would chase new writes for ever. */
   #advance({ lastPosition }: Slice, isLast: boolean, hasMajority: boolean): void {
     this.#hasMajority = hasMajority;
     this.#nextPosition = isLast && !hasMajority && this.#accused !== null ? 1 : lastPosition + 1;
@@ -263,7 +264,8 @@ export class CorruptionCheck implements Feature {
       await this.#pauses.pause(options.tickMs, call);
     }
     const counters = countersOf(store);
-    // What a member lacks after the caller's entries will never come. Its checksum shows who has the same as it.
+    // Once this member has applied as much as the caller, missing records will never arrive. It then sends the checksum
+    // of what it has, which shows which members have the same records.
     const isFinal = counters !== undefined && counters.appliedIndex >= appliedIndex;
     const digest = lacksSlice() && !isFinal ? null : await this.#digestFor(request, call);
     // A member of an earlier release expects one of the two checksums, and does not say which.
@@ -271,7 +273,7 @@ export class CorruptionCheck implements Feature {
     return { type: 'digest', digest: isComparable ? digest : null, counters };
   }
 
-  /** This member's checksum of what it has of a slice. Null if it is at another compaction. */
+  /** This member's checksum of what it has of a slice. Null if its compacted revision differs from the slice's. */
   async #digestFor({ firstPosition, lastPosition: wanted, compactedRevision }: Slice, call: Call) {
     const { store, stopping } = this.#driver;
     if (store.compactedRevision !== compactedRevision) return null;

@@ -14,7 +14,7 @@ export type DigestParts = { readonly store: Pick<Store, 'openDigest'> } & (
 /** About a millisecond of work. */
 const sliceRecords = 128;
 const sliceBytes = 1024 * 1024;
-/** So many are read at a time, because their size is not known before. */
+/** Only this many records are read at a time, because their size is not known in advance. */
 const stepRecords = 8;
 
 /**
@@ -31,7 +31,7 @@ export async function digestRecords(
   return readTurns.run(digestInSlices(parts.store, range, maxRecords), call);
 }
 
-/** The same as a read. It also ends soon after `maxBytes`. */
+/** Like `digestRecords`, but as a `SlicedRead`. It also stops soon after it has read `maxBytes`. */
 export function* digestInSlices(
   store: DigestParts['store'],
   range: DigestRange,

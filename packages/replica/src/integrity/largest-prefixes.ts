@@ -11,7 +11,7 @@ const measurementMaxMs = 600_000;
 
 /**
  * The three largest prefixes, which explain the alarm NOSPACE. Every refused client may ask for them, and a measurement
- * reads the whole store, so all share one.
+ * reads the whole store, so all callers share one measurement.
  */
 export class LargestPrefixes implements Feature {
   readonly #driver: Source;
@@ -21,7 +21,7 @@ export class LargestPrefixes implements Feature {
     this.#driver = driver;
   }
 
-  /** The next alarm may have other causes than the last one. */
+  /** Discards the measurement once the alarm is cleared, because the next alarm may have other causes. */
   ticked(): void {
     if (this.#last === null || this.#last.untilMs === Infinity) return;
     if (!this.#driver.store.alarms().some(({ alarm }) => alarm === AlarmType.NOSPACE)) this.#last.untilMs = 0;

@@ -1,13 +1,15 @@
 import type { MemberId } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 
-/** A member is reported when so many comparisons in a row have failed, over at least so many milliseconds. */
+/** A member is reported when `missesMin` comparisons in a row have failed, over at least `missingMinMs`. */
 const missesMin = 5;
 export const missingMinMs = 60_000;
 
 type Streak = { readonly sinceMs: number; misses: number; isReported: boolean };
 
-/** Warns while the leader keeps failing to compare its records with a member's, because no difference would be found. */
+/**
+ * Warns while the leader keeps failing to compare its records with a member's, because a difference would go unnoticed.
+ */
 export class MissedComparisons {
   readonly #driver: Pick<Driver, 'clock' | 'logger' | 'nameOf'>;
   readonly #streaks = new Map<MemberId, Streak>();

@@ -7,7 +7,10 @@ import type { Feature } from '../driver/feature.ts';
 import type { Timer } from '../ports.ts';
 import { QuotaMeter } from './quota-meter.ts';
 
-/** The leader compacts when it uses this part of its quota. Followers wait longer, so that usually only one measures. */
+/**
+ * The leader compacts when it uses this part of its quota. Followers wait longer, so that usually only one member
+ * measures.
+ */
 const leaderStartRatio = 0.8;
 const followerStartRatio = 0.85;
 /** The part of the quota that is in use after a compaction, if the live data allows it. */
@@ -21,19 +24,22 @@ const engineOverheadMax = 4;
 /** The most records to measure or to remove in one slice of a few milliseconds, and the pause between urgent slices. */
 const sliceMaxRecords = 512;
 const slicePauseMs = 1;
-/** So many changes are measured for each new one, so that measuring is faster than writing. */
+/** This many changes are measured for each new change, so that measuring is faster than writing. */
 const measuredPerWritten = 8;
 /** The most new records of one iteration that add to its work. */
 const writtenMaxRecords = 2048;
 /**
- * A large compaction is made in steps. Records are removed key by key, so pages become free only near the end of a step,
- * and held writes wait for that. Each step visits every key, so it grows with their number.
+ * A large compaction is made in steps. Records are removed key by key, so pages become free only near the end of a
+ * step, and held writes wait for that. Each step visits every key, so the step size grows with the number of keys.
  */
 const stepMinBytes = 2 * 1024 * 1024;
 const stepBytesPerKey = 64;
 /** The part of `historyMaxVersions` that stays after a compaction for the sake of memory. */
 const indexTargetRatio = 7 / 8;
-/** For so long the newest revision is left to a script that deletes keys and then compacts, which would fail otherwise. */
+/**
+ * The newest revision is not compacted for this long. Otherwise a script that deletes keys and then compacts would
+ * fail.
+ */
 const newestRevisionGraceMs = 5_000;
 /** The time limit of a proposal, and the pause after a failed one, in milliseconds. */
 const attemptMs = 2_000;
@@ -53,7 +59,7 @@ export class QuotaCompaction implements Feature {
   readonly #quotaBytes: number;
   /** The engine's size costs a query, so it is measured only now and then. This was the state at that time. */
   #measured = { usedBytes: 0, writtenBytes: 0, removedRevision: 0 };
-  /** The store's revision at the last tick, and since when it has had it. */
+  /** The store's revision at the last tick, and when that revision was first seen. */
   #newest = { revision: 0, sinceMs: 0 };
   /** The revision up to which this member has decided to compact, and why, for the log. */
   #goal = { revision: 0, reason: '' };
@@ -169,7 +175,9 @@ export class QuotaCompaction implements Feature {
     this.#goal = { revision, reason };
   }
 
-  /** Sets a goal if deletions that do not count against the quota fill it, as soon as there is a revision after them. */
+  /**
+   * Sets a goal if deletion records that are exempt from the quota fill the engine, as soon as a later revision exists.
+   */
   #checkDeletions(startRatio: number): void {
     const { store } = this.#driver;
     const revision = this.meter.exemptRevision;
@@ -205,7 +213,8 @@ export class QuotaCompaction implements Feature {
       this.#step(history, stepBytes);
     } else if (this.#isWorthCompacting(history, neededBytes)) {
       if (!isKnown && !isBlocked) return;
-      // The newer half stays for watchers that are a little behind. Only an alarm is worth all of it.
+      // Keep the newer half of the history for watchers that are a little behind. Only an alarm justifies compacting it
+      // all.
       const freedBytes = Math.min(wantedBytes, this.#hasAlarm ? history.bytes : history.bytes / 2);
       const reason = `to stay within the quota: ${this.#usedBytes} of ${this.#quotaBytes} bytes were in use`;
       this.#goal = { revision: history.revisionThatFrees(freedBytes), reason };
@@ -225,8 +234,8 @@ export class QuotaCompaction implements Feature {
   }
 
   /**
-   * Beside much live data, the history may take a third of the room that is left. A compaction that cannot make enough
-   * room is not tried, because it would only destroy the history.
+   * When there is much live data, the history may take a third of the room that the live data leaves. A compaction that
+   * cannot make enough room is not tried, because it would only destroy the history.
    */
   #isWorthCompacting(history: HistoryMeter, neededBytes: number): boolean {
     const { bytes } = history;
@@ -242,8 +251,8 @@ export class QuotaCompaction implements Feature {
   }
 
   /**
-   * Releases held writes in their order while they fit. With the whole `history`, it refuses those that never will.
-   * Returns the size of the first write that is still held, or 0.
+   * Releases held writes in their order while they fit. Given the fully measured `history`, it refuses the writes that
+   * will never fit. Returns the size of the first write that is still held, or 0.
    */
   #releaseWrites(history: HistoryMeter | null): number {
     const { writes } = this.#driver;

@@ -7,8 +7,8 @@ const exemptMinRatio = 0.01;
 
 /**
  * Measures the space that counts against the quota: what the engine uses, without a large deletion at the compacted
- * revision. Watchers may start there, so its records stay until a later revision is compacted. If they counted, a store
- * that was emptied could refuse the very write that makes a later revision.
+ * revision. Watchers may start at that revision, so the deletion's records stay until a later revision is compacted. If
+ * those records counted, a store that was emptied could refuse the very write that makes a later revision.
  */
 export class QuotaMeter {
   readonly #store: Store;
@@ -31,7 +31,7 @@ export class QuotaMeter {
     if (isInstalling || sizeInUseBytes < this.#quotaBytes * exactFromRatio) {
       this.#exempt = { revision: 0, bytes: 0 };
     } else if (!isRemoving && compactedRevision !== this.#exempt.revision) {
-      // The earlier deletions were exempt until now, so that no write had to wait for their removal.
+      // The previous exemption has lasted until the end of the removal, so that no write had to wait for that removal.
       const bytes = this.#store.history.compactedDeletionBytes();
       const isLarge = bytes >= this.#quotaBytes * exemptMinRatio;
       this.#exempt = { revision: compactedRevision, bytes: isLarge ? bytes : 0 };

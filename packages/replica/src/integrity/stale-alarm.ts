@@ -7,7 +7,7 @@ import type { Feature } from '../driver/feature.ts';
 import { defaultVersionPolicy } from '../options/version-policy.ts';
 import { ReplicaError } from '../replica-error.ts';
 
-/** One for each member and some for backups are enough. The cluster stops for the first. */
+/** The most waiting reports: enough for one per member and some for backups. The first already stops the cluster. */
 const waitingMax = 16;
 
 /**
@@ -26,13 +26,13 @@ export class StaleAlarm implements Feature {
     this.#driver = driver;
   }
 
-  /** Whether the cluster version has this alarm, or will be raised for it unless another member is in the way. */
+  /** Whether the cluster version has this alarm, or will be raised for it unless another member prevents the raise. */
   get isAvailable(): boolean {
     const { max, isHeld } = this.#driver.options.versionPolicy ?? defaultVersionPolicy;
     return this.#hasVersion || (max >= versionOfKind.reportStale && !isHeld);
   }
 
-  /** Whether a report waits for a higher cluster version. Old copies may be from before the raise. */
+  /** Whether a report waits for a higher cluster version. Old copies of data directories may predate the raise. */
   get awaitsRaise(): boolean {
     return this.#waiting.size > 0 && !this.#hasVersion;
   }
@@ -41,7 +41,9 @@ export class StaleAlarm implements Feature {
     return this.#driver.store.versions.formatVersion >= versionOfKind.reportStale;
   }
 
-  /** Has the alarm raised as soon as the cluster can, unless it has had a report with this id. Call it as often as you like. */
+  /**
+   * Raises the alarm as soon as the cluster can, unless the cluster has already had a report with this id. Idempotent.
+   */
   report(report: StaleReport): void {
     const { store, logger } = this.#driver;
     const { id, description } = report;

@@ -9,8 +9,8 @@ const handOverMs = 5_000;
 
 /**
  * Replaces a wrong state machine with a snapshot of another member. Until the snapshot is complete, the member votes
- * and keeps its log and its state machine, and a crash changes nothing. Then it stops. Its owner quarantines the old state
- * machine, and the next start installs the snapshot.
+ * and keeps its log and its state machine, and a crash changes nothing. Then the member stops. Its owner quarantines
+ * the old state machine, and the next start installs the snapshot.
  */
 export class StateRepair {
   readonly #driver: Driver;

@@ -4,10 +4,10 @@ import { ReplicaError } from '../replica-error.ts';
 import type { LeaseWallClock } from '../time/clock-policies.ts';
 
 /**
- * The remaining time of a lease that has lost its last key, in milliseconds. Null if there is none, or if it has expired.
- * No leader times such a lease, so this goes by the wall-clock time that a put with the lease would get.
+ * The remaining time of a lease that has lost its last key, in milliseconds. Null if there is no such lease, or if it
+ * has expired. No leader times such a lease, so this goes by the wall-clock time that a put with the lease would get.
  *
- * Throws `not-leader`, after which the caller retries, until the clocks are compared.
+ * Throws `not-leader` until the members' clocks have been compared. The caller retries after that error.
  */
 export function remainingOfEmptied(
   lease: EmptiedLease | undefined,

@@ -2,8 +2,8 @@ import type { Store } from '@quorate/kv';
 import type { Clock } from '../ports.ts';
 
 /**
- * What one backlog may cost a lease. A renewal that needs a checkpoint waits for up to four, and a client renews even the
- * shortest lease more than a second before its end.
+ * The most time that one backlog may take from a lease. A renewal that needs a checkpoint waits for up to four
+ * backlogs, and a client renews even the shortest lease more than a second before its end.
  */
 const runningMs = 250;
 
@@ -14,9 +14,9 @@ type ApplyProgress = {
 };
 
 /**
- * The time of granted leases. Renewals wait until the leader has applied what is committed, such as one large deletion or many
- * small ones. So this clock stops when such a backlog has taken `runningMs`, and goes on after it. Entries that are
- * committed meanwhile are the next backlog, so leases also end on a leader that never catches up.
+ * The clock by which granted leases expire. Renewals wait until the leader has applied what is committed, such as one
+ * large deletion or many small ones. So this clock stops when such a backlog has taken `runningMs`, and goes on after
+ * it. Entries that are committed meanwhile are the next backlog, so leases also end on a leader that never catches up.
  *
  * It is never faster than the member's clock, so no lease ends early. It notices a backlog only when it is read, as it is
  * with every tick and every applied batch.
@@ -34,7 +34,7 @@ export class LeaseClock {
     this.#progress = progress;
   }
 
-  /** For how long it had stood still when it was last read. */
+  /** The total time for which this clock had been stopped when it was last read. */
   get stoppedMs(): number {
     return this.#stoppedMs;
   }

@@ -9,9 +9,9 @@ import type { UnappliedGrants } from './unapplied-grants.ts';
 
 /** The most leases in one round. Applying them takes some 10 ms. */
 const roundMaxLeases = 768;
-/** The most rounds at a time, so that they hide the round trips. Another write waits for no more than these. */
+/** The most concurrent rounds. Several hide the latency of round trips. Any other write waits for at most this many. */
 const roundsMax = 4;
-/** The most leases that one entry ends. With more, the entries would save hardly anything more. */
+/** The most leases that one entry ends. Larger batches would save hardly anything. */
 const entryMaxLeases = 32;
 
 /** The part of the driver that is used here. */
@@ -19,15 +19,16 @@ type LeaseExpiryDriver = Pick<
   Driver,
   'store' | 'clock' | 'logger' | 'electionTimeoutMs' | 'linearize' | 'proposeOnce'
 > &
-  // The public type `LeaseDriver` does not have it.
+  // The public type `LeaseDriver` does not have `catchUp`.
   Partial<Pick<Driver, 'catchUp'>>;
 
 /**
- * Ends expired leases and logs the remaining time of the others, while this member leads. It works in rounds, and begins
- * the next one when one is applied. So it is as quick as the cluster, and leaves room for other writes.
+ * Ends expired leases and logs the remaining time of the others, while this member leads. It works in rounds, and
+ * begins a new round when an earlier round is applied. So it is as quick as the cluster, and leaves room for other
+ * writes.
  *
  * It never relies on a clock alone. Before it ends leases, the member confirms that it still leads. Each decision is a
- * log entry that has an effect only in the leader's own term, so a decision of a deposed leader has none.
+ * log entry that has an effect only in the leader's own term, so a deposed leader's decision has no effect.
  */
 export class LeaseExpiry {
   readonly #driver: LeaseExpiryDriver;
@@ -77,7 +78,9 @@ export class LeaseExpiry {
     }
   }
 
-  /** Begins a round, or returns null if nothing is due. Checkpoints get at least a quarter of it, if they need that. */
+  /**
+   * Begins a round, or returns null if nothing is due. Checkpoints get at least a quarter of the round if they need it.
+   */
   #nextRound(term: Term): Promise<unknown> | null {
     const nowMs = this.#leaseClock.monotonicMs();
     const leases = this.#timekeeper.takeCheckpoints(roundMaxLeases / 4, nowMs);
@@ -88,7 +91,10 @@ export class LeaseExpiry {
     return parts.length > 0 ? allSucceeded(parts) : null;
   }
 
-  /** Without the checkpoint, the next leader would give these leases their whole TTL again. So a refused one is retried. */
+  /**
+   * Without the checkpoint, the next leader would give these leases their whole TTL again. So a refused checkpoint is
+   * retried.
+   */
   async #checkpoint(term: Term, leases: LeaseCheckpoint[]): Promise<void> {
     const ids = leases.map(({ id }) => id);
     try {
@@ -109,12 +115,12 @@ export class LeaseExpiry {
       this.#timekeeper.putBack(expired);
       throw error;
     }
-    // Meanwhile this member may be deposed, or a lease may have ended, and another one may have its id.
+    // Meanwhile this member may be deposed, or a lease may have ended, and a new lease may have its id.
     const present = expired.filter((lease) => this.#timekeeper.isPresent(lease));
     const canBatch = this.#driver.store.versions.clusterVersion >= versionOfKind.expireLeases;
     const size = canBatch ? entryMaxLeases : 1;
     const entries: Promise<void>[] = [];
-    // Ends that will probably fail their precondition must not hold up the others.
+    // Revocations that will probably fail their precondition must not hold up the others.
     for (const group of Map.groupBy(present, ({ id }) => this.#grants.mayReplace(id)).values()) {
       for (let first = 0; first < group.length; first += size) {
         entries.push(this.#endInOneEntry(term, group.slice(first, first + size)));
@@ -135,7 +141,7 @@ export class LeaseExpiry {
       );
     } catch (error) {
       if (error instanceof StoreError && error.code === 'lease-not-found') return;
-      // An end that may be in this leader's log is not proposed again.
+      // A revocation that may be in this leader's log is not proposed again.
       const mayBeLogged = error instanceof ReplicaError && error.code === 'unknown-outcome';
       if (!mayBeLogged) this.#timekeeper.putBack(leases);
       throw error;

@@ -4,8 +4,8 @@ const runMax = 16_384;
 /**
  * Leases that wait for a log entry. They leave in runs, the oldest run first, and by id within a run.
  *
- * An engine stores leases in the order of their ids, which clients may choose. In the order of arrival, each could change
- * another page of its file.
+ * An engine stores leases in the order of their ids, which clients may choose. In the order of arrival, each lease
+ * could dirty a different page of the engine's file.
  */
 export class LeaseQueue<Item extends { readonly id: bigint }> {
   /** The rest of the present run, with the lowest id last. */
