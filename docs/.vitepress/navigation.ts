@@ -101,6 +101,7 @@ const sections: readonly Section[] = [
       'docs/reference/scripts.md',
       'docs/reference/reliability.md',
       'docs/reference/benchmarks.md',
+      'docs/reference/comparison.md',
       'docs/reference/wire-api.md',
       'docs/reference/compatibility.md',
       'docs/reference/etcd-flags.md',
