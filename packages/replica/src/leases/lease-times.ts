@@ -1,7 +1,7 @@
 import { firstOf, type Lease, type SlicedRead, type Store } from '@quorate/kv';
 import type { LeaseQuestion, LeaseTime } from '../peers/peer-call.ts';
 
-/** Answers a question about many leases, in steps. The one that ends first comes first. */
+/** Answers a question about many leases, in steps. The result is sorted by remaining time, shortest first. */
 export function* leaseTimes(
   store: Pick<Store, 'lease' | 'leases'>,
   { ids, soonest }: LeaseQuestion,

@@ -16,11 +16,13 @@ import {
 } from './renewal-record.ts';
 
 /**
- * Lets ownership leases count downtime without a log entry for each renewal (decision 0037). The leader keeps one record for each
- * lease in the renewal file, and overwrites it before it answers a grant or a renewal. The next start takes the elapsed time from
- * the lease, but only if the record has the term of the last log entry: no other leader can have renewed the lease then.
+ * Lets ownership leases count downtime without a log entry for each renewal (decision 0037). The leader keeps one
+ * record for each lease in the renewal file, and overwrites it before it answers a grant or a renewal. The next start
+ * subtracts the elapsed time from the lease, but only if the record has the term of the last log entry: no other leader
+ * can have renewed the lease then.
  *
- * A lease without such a record gets what the log gives it. So a missing record is always safe, and an outdated one never is.
+ * A lease without such a record gets what the log gives it. So a missing record is always safe, and an outdated one
+ * never is.
  */
 export class OwnershipTimes implements Feature {
   /** Whether the member was the only voter when it was opened. Only then does it count downtime. */
@@ -33,7 +35,7 @@ export class OwnershipTimes implements Feature {
   readonly #found = new Map<bigint, RenewalRecord>();
   /** The term of the records that this member writes. Null until it leads. */
   #term: Term | null = null;
-  /** What the leases had left when that term began. */
+  /** The remaining time of each lease when that term began. */
   #inheritedMs = new WeakMap<Lease, number>();
   #hasOverdue = false;
   #records = new Map<bigint, { readonly slot: number; readonly record: RenewalRecord }>();
@@ -85,7 +87,7 @@ export class OwnershipTimes implements Feature {
 
   async close(): Promise<void> {
     try {
-      // A member that fails leaves its program running, and with it the owners.
+      // When a member fails, its process goes on running, and so may the lease owners in it.
       if (this.#driver.failure === null) return;
       for (const { slot, record } of this.#records.values())
         this.#write(encodeRecords([{ ...record, ownerMaySurvive: true }]), slot);
@@ -96,7 +98,10 @@ export class OwnershipTimes implements Feature {
     }
   }
 
-  /** Takes the downtime from the leases, and records the rest in the new term. After a crash in between, it does not count at all. */
+  /**
+   * Subtracts the downtime from the leases, and records their remaining times in the new term. After a crash before
+   * that write, the downtime does not count at all.
+   */
   #begin(term: Term): void {
     const at = this.#file.now();
     const countsDowntime = this.isAlone && term === this.#openedTerm + 1;
@@ -137,7 +142,7 @@ export class OwnershipTimes implements Feature {
     this.#write(encodeRecords([record]), slot);
   }
 
-  /** The id may come back, and the record would then be outdated. */
+  /** Erases the record of an ended lease. Its id may be granted again, and the record would then be outdated. */
   #forget(id: bigint): void {
     const slot = this.#records.get(id)?.slot;
     if (slot === undefined) return;

@@ -11,10 +11,10 @@ export type RenewalRecord = {
   readonly ownerMaySurvive: boolean;
 };
 
-/** A power of two, so that no record lies in two sectors. */
+/** A power of two, so that no record spans two disk sectors. */
 export const recordBytes = 64;
 const checksumAt = recordBytes - 4;
-/** A power loss can lose the records of so long. Linux writes its cache back after about 35 seconds. */
+/** A power loss can lose the records written within this time. Linux writes its cache back after about 35 seconds. */
 const unflushedMaxMs = 60_000;
 /** Bun and Deno report the uptime in whole seconds. */
 const uptimeStepMs = 1_000;
@@ -24,7 +24,7 @@ export function elapsedSince({ at, ownerMaySurvive }: RenewalRecord, now: Machin
   const wallMs = Math.max(0, now.wallMs - at.wallMs);
   const runMs =
     now.awakeMs === null || at.awakeMs === null ? now.uptimeMs - at.uptimeMs : now.awakeMs - at.awakeMs;
-  // That clock goes back only at a boot, which no owner survives.
+  // `runMs` is negative only after a reboot, which no owner survives.
   if (ownerMaySurvive && runMs > -uptimeStepMs) return Math.min(wallMs, Math.max(0, runMs));
   // If the machine has booted since the record, a later renewal may have missed the disk.
   return Math.min(wallMs, Math.max(now.uptimeMs, wallMs - unflushedMaxMs));

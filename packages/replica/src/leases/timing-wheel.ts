@@ -7,7 +7,7 @@
 export class TimingWheel<Item> {
   readonly #slotMs: number;
   readonly #slots = new Map<number, Set<Item>>();
-  /** The first slot that is not empty yet. */
+  /** The first slot that `take` has not drained yet. */
   #next: number;
 
   constructor(slotMs: number, nowMs: number) {
@@ -46,7 +46,7 @@ export class TimingWheel<Item> {
     return taken;
   }
 
-  /** After a jump of the clock, it leaves out the empty ones. */
+  /** The slots to drain, up to `last`. After a jump of the clock, empty slots are left out. */
   #slotsUntil(last: number): readonly number[] {
     const length = last + 1 - this.#next;
     if (length <= this.#slots.size) return Array.from({ length }, (_, offset) => this.#next + offset);

@@ -36,8 +36,8 @@ export class UnappliedGrants {
     this.#read();
     if (!this.#grants.has(id)) return false;
     const lease = this.#store.lease(id);
-    // A grant fails while the lease exists, so a program that keeps trying does not keep it alive. But any write may end
-    // the lease of a single key.
+    // A grant fails while the lease exists, so ignore it, or a client that keeps retrying the grant would keep the
+    // lease alive. But any write may end the lease of a single key.
     return (
       lease === undefined || this.#ends.has(id) || (lease.endDateMs !== undefined && lease.isShared !== true)
     );

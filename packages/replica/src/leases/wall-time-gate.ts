@@ -8,13 +8,14 @@ import type { Feature } from '../driver/feature.ts';
 import { PendingReads } from '../driver/pending-reads.ts';
 import type { ExpiryClock } from '../time/clock-policies.ts';
 
-/** A member may reach its leader but no majority. After so many election timeouts of that it uses its own wall-clock time. */
+/** A member that reaches its leader but no majority uses its own wall clock after this many election timeouts. */
 const waitTimeouts = 2;
 
 /**
- * Stamps the writes with a TTL. It holds the first, and those behind it, until the clocks are compared. This member's clock may be
- * behind. If the leader fails before it has corrected that, the next one deletes the key at once. A clock that is ahead stays in the
- * log as the key's former end, and could hide a downtime. So a comparison that one missing answer has split is retried first.
+ * Stamps writes that have a TTL with the wall-clock time. The first such write, and those behind it, wait until the
+ * voters' clocks are compared. If this member's clock is behind, and the leader fails before it corrects the key's end,
+ * the next leader deletes the key at once. If the clock is ahead, its time stays in the log as the key's former end,
+ * and could hide a downtime. So a comparison that is split by one missing answer is retried first.
  */
 export class WallTimeGate implements Feature {
   readonly #driver: Driver;
@@ -42,7 +43,7 @@ export class WallTimeGate implements Feature {
     return this.#waiting.add(call);
   }
 
-  /** This host's own wall-clock time if the clocks could not be compared. The leader corrects a wrong one. */
+  /** Falls back to this host's wall clock if the clocks could not be compared. The leader corrects a wrong time. */
   wallTimeOf(body: CommandBody): number | undefined {
     const { store, clock } = this.#driver;
     if (!needsWallTime(body, store) || store.versions.clusterVersion < wallClockLeasesVersion)

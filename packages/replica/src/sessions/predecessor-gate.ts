@@ -6,8 +6,8 @@ import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 
 /**
- * How long a write waits for its predecessor, up to the next tick. One that takes longer was probably refused or lost, and
- * only the client knows whether it will come again.
+ * How long a write waits for its predecessor, rounded up to the next tick. A predecessor that takes longer was probably
+ * refused or lost, and only the client knows whether it will come again.
  */
 export const predecessorWaitMs = 100;
 
@@ -17,17 +17,17 @@ type Waiter = { readonly untilMs: MonotonicMs; readonly end: (failure?: Promise<
 class SessionQueue {
   /** The sequence numbers of each command that is on its way to the log. */
   readonly commands: (readonly number[])[] = [];
-  /** By the sequence number of the predecessor for which they wait. */
+  /** The waiting writes, by the sequence number of the predecessor that they wait for. */
   waiters: Map<number, Waiter[]> | null = null;
 }
 
 /**
- * Proposes a write behind the predecessors that it names. Requests overtake each other on their way here: a small call passes
- * a large one, and a put passes a transaction that is being weighed. The state machine would refuse such a write and all
- * that follow it.
+ * Proposes a write behind the predecessors that it names. Requests overtake each other on their way here: a small call
+ * passes a large one, and a put passes a transaction that waits for `StoreReads.weigh`. The state machine would refuse
+ * such a write and all that follow it.
  *
- * The order does not depend on this gate, only the rate does. The writes that wait count among the calls of their connection,
- * which bounds them.
+ * The order of writes does not depend on this gate, only the throughput does. The writes that wait count among the
+ * calls of their connection, which bounds them.
  */
 export class PredecessorGate implements Feature {
   readonly #driver: Pick<Driver, 'store' | 'clock'>;
@@ -37,7 +37,10 @@ export class PredecessorGate implements Feature {
     this.#driver = driver;
   }
 
-  /** Rejects with `out-of-order`. The driver asks again after the wait, so one missing predecessor is enough to look at. */
+  /**
+   * Rejects with `out-of-order`. The driver asks again after the wait, so it is enough to wait for one missing
+   * predecessor.
+   */
   orders(body: CommandBody, call: Call): Promise<void> | null {
     const writes = sessionWritesIn(body, call.session);
     const missing = writes?.predecessors.find((sequence) => this.#isMissing(writes, sequence));
@@ -74,14 +77,14 @@ export class PredecessorGate implements Feature {
     }
   }
 
-  /** The driver refuses the writes that go on. */
+  /** Releases all waiting writes, which the stopping driver then refuses. */
   stop(): void {
     for (const { waiters } of this.#sessions.values())
       for (const { end } of [...(waiters?.values() ?? [])].flat()) end();
     this.#sessions.clear();
   }
 
-  /** A predecessor that came through another member is noticed here. */
+  /** Ends the waits that have timed out, or whose predecessor is finished because it came through another member. */
   #endWaits(session: bigint, waiters: Map<number, Waiter[]>, nowMs: MonotonicMs): void {
     const { store } = this.#driver;
     for (const [sequence, list] of waiters) {
@@ -96,7 +99,7 @@ export class PredecessorGate implements Feature {
 
   #isMissing({ session, firstIncomplete }: SessionWrites, sequence: number): boolean {
     const { sessions } = this.#driver.store;
-    // The state machine tells a write that its session has ended.
+    // A write of an ended session does not wait: the state machine refuses it.
     if (sequence < firstIncomplete || !sessions.has(session) || sessions.isFinished(session, sequence))
       return false;
     const has = (sequences: readonly number[]): boolean => sequences.includes(sequence);

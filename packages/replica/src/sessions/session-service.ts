@@ -10,16 +10,22 @@ import { ReplicaError } from '../replica-error.ts';
 const idleDefaultMs = 10 * 60 * 1000;
 const idleMinMs = 60 * 1000;
 const idleMaxMs = 24 * 60 * 60 * 1000;
-/** How often the clock is written to the log. */
+/** How often the session clock is written to the log. */
 const stepMinMs = idleMinMs / 4;
-/** The most time that one step adds. A leader that was paused for longer loses the rest, so the clock is late then. */
+/**
+ * The most time that one step adds. A leader that was paused for longer loses the rest, so the session clock falls
+ * behind.
+ */
 export const stepMaxMs = idleMinMs / 2;
 /**
- * A leader that stops before its first step logs no time. So the sessions that short programs leave open would never end,
- * and fill the table. A leader that inherits this many therefore begins with a step.
+ * A leader that stops before its first step of the session clock logs no time. Sessions that short-lived programs leave
+ * open would then never expire, and fill the table. So a leader that inherits this many sessions begins with a step.
  */
 const inheritedMinSessions = 16;
-/** That step, if the member has peers. It is short, because clients need their sessions most while elections repeat. */
+/**
+ * The length of that first step if there are other voters. It is short, because clients need their sessions most during
+ * repeated elections.
+ */
 const electionStepMs = 1000;
 
 /** The part of the driver that is used here. */
@@ -34,8 +40,8 @@ export type SessionDriver = Pick<
 type Measure = { readonly term: Term; sinceMs: MonotonicMs; isProposed: boolean };
 
 /**
- * Opens and closes client sessions, and lets those end that are idle. The leader measures the time in which
- * sessions exist, and writes it to the log, so that a session ends at the same entry on every member.
+ * Opens and closes client sessions, and expires idle sessions. The leader measures the time in which sessions exist,
+ * and writes it to the log, so that a session ends at the same entry on every member.
  */
 export class SessionService implements Feature {
   readonly #driver: SessionDriver;
@@ -47,8 +53,8 @@ export class SessionService implements Feature {
   }
 
   /**
-   * Opens a session that ends when it is not used for `idleMs`; 0 means ten minutes. The call cannot be a write of another
-   * session: retrying it opens another one, which does no harm.
+   * Opens a session that ends when it is not used for `idleMs`; 0 means ten minutes. The call cannot be a write of
+   * another session: a retry opens a second session, which does no harm.
    */
   async open(idleMs: number, call: Call): Promise<{ readonly id: bigint; readonly idleMs: number }> {
     const id = randomId(this.#driver.random);

@@ -9,7 +9,7 @@ import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
 import { type ClusterClock, type ClockOffsets, type Measurement, pingToleranceMs } from './cluster-clock.ts';
 
-/** A wall-clock time of a lease that is off by less is not worth a log entry. */
+/** A lease's wall-clock time that is off by less than this is not worth a correcting log entry. */
 export const wallTimeToleranceMs = 2_000;
 /** How long a measurement is used for leases and backups, which need the wall-clock time with every write. */
 export const keptMs = 60_000;
@@ -34,10 +34,12 @@ function isWithin(inner: WallTimeRange, { earliestMs, latestMs }: WallTimeRange)
 export type LeaseWallClock = Pick<ExpiryClock, 'now' | 'changes' | 'refresh' | 'suspendedMs'>;
 
 /**
- * The wall-clock time by which keys expire. It is at hand without waiting, because every write with a TTL needs it. It follows a jump as
- * soon as the voters confirm it: a running leader times leases by its monotonic clock, and only corrects the wall-clock times in the log.
+ * The wall-clock time by which keys expire. It is available without waiting, because every write with a TTL needs it.
+ * It follows a jump as soon as the voters confirm it: a running leader times leases by its monotonic clock, and only
+ * corrects the wall-clock times in the log.
  *
- * A member measures only while wall-clock leases are in use. Followers do, too, so that a new leader need not wait for that.
+ * A member measures only while wall-clock leases are in use. Followers do, too, so that a new leader need not wait for
+ * that.
  */
 export class ExpiryClock implements Feature {
   readonly #driver: Driver;
@@ -55,7 +57,7 @@ export class ExpiryClock implements Feature {
     this.#wallClock = wallClock;
   }
 
-  /** Whether this member has met a wall-clock lease. */
+  /** Whether this member has seen a wall-clock lease. */
   get isInUse(): boolean {
     return this.#askedMs !== -Infinity;
   }
@@ -102,7 +104,7 @@ export class ExpiryClock implements Feature {
     return { earliestMs: wallMs + (lowMs - ownMs), latestMs: wallMs + (highMs - ownMs) };
   }
 
-  /** Compares the clocks unless that was done lately. An iteration follows. */
+  /** Compares the clocks unless that was done recently. A new measurement wakes the driver. */
   refresh(): void {
     if (this.#driver.clock.monotonicMs() - this.#askedMs >= keptMs) void this.#ask();
   }
@@ -146,15 +148,15 @@ export class ExpiryClock implements Feature {
   }
 }
 
-/** The offset by which revisions get their marks. */
+/** The offset that converts monotonic time to wall-clock time for the time marks of revisions. */
 export function markOffsetMs({ highMs }: ClockOffsets): number {
   return highMs;
 }
 
 /**
- * By how much history may be younger than its marks say. A jump ahead is believed only when it has lasted for one to two
- * probations: the host may have slept, but its clock may also be wrong. The wall-clock time at the start is believed, or a program that
- * runs for a second would never compact.
+ * By how much history may be younger than its marks say. A jump ahead is trusted only when it has lasted for one to two
+ * times `probationMs`: the host may have slept, but its clock may also be wrong. The wall-clock time at the start is
+ * trusted, or a program that runs for a second would never compact.
  */
 export class ClockUncertainty {
   /** The lowest offset of this host's wall-clock time, in the previous and in the present period. */

@@ -9,7 +9,7 @@ export const pingToleranceMs = 1_000;
 const suspensionMinMs = 2_000;
 /** The uptime is read again after this time, so that its drift does not add up to a suspension. */
 const uptimeKeptMs = 60_000;
-/** A host whose clock has moved by more against its monotonic clock has had its clock set. */
+/** If the wall clock moves by more than this against the monotonic clock, it counts as having been set. */
 const steadyMs = 10;
 /** How often one measurement retries its pings. More would use up the calls that may wait for a hung peer. */
 const retriesMax = 10;
@@ -31,8 +31,9 @@ type Answer = {
 };
 
 /**
- * Measures the cluster's time, which is the median of the voters' clocks. A voter that does not answer may have any time, so
- * the result is a range. While most clocks are right, the true time is within it. `clock-policies.ts` says who believes what.
+ * Measures the cluster's time, which is the median of the voters' clocks. A voter that does not answer may have any
+ * time, so the result is a range. While most clocks are right, the true time is within it. `clock-policies.ts` says
+ * which end of the range each user takes.
  */
 export class ClusterClock implements Feature {
   readonly #driver: Driver;
@@ -68,8 +69,9 @@ export class ClusterClock implements Feature {
   }
 
   /**
-   * Asks the voters, unless the last measurement is younger than `maxAgeMs` and this host's clock was not set since. Callers
-   * share a question that is under way. Takes at most an election timeout. Null if no majority answers. Never rejects.
+   * Asks the voters, unless the last measurement is younger than `maxAgeMs` and this host's clock was not set since.
+   * Concurrent callers share one measurement. Takes at most an election timeout. Null if no majority answers. Never
+   * rejects.
    */
   async measure(maxAgeMs = 0): Promise<Measurement | null> {
     const last = this.#last;
@@ -93,7 +95,10 @@ export class ClusterClock implements Feature {
     await this.#asking;
   }
 
-  /** Returns the monotonic time. After a jump of the clock, only the uptime tells of a suspension: the clock may also have been set. */
+  /**
+   * Returns the monotonic time. After a jump of the clock, only the uptime can tell a suspension from a clock that was
+   * set.
+   */
   #readClocks(): MonotonicMs {
     const { clock } = this.#driver;
     const wallMs = clock.wallMs();

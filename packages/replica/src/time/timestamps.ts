@@ -5,12 +5,16 @@ import type { Driver } from '../driver/driver.ts';
 import type { Feature, Timestamper } from '../driver/feature.ts';
 import { type ClusterClock, type Measurement, pingToleranceMs } from './cluster-clock.ts';
 
-/** While the log grows, the leader compares the clocks this often, because those of the others may be set. */
+/**
+ * While the log grows, the leader compares the clocks this often, because the other voters' clocks may be set
+ * meanwhile.
+ */
 const measureEveryMs = 1_000;
 
 /**
- * Keeps the cluster's clock, and logs it with each batch of commands (DESIGN.md, "History and its times"). Followers keep it too,
- * so that a new leader need not wait for it. When this host's clock is set, the cluster's follows only if the voters confirm that.
+ * Keeps the cluster's clock, and logs it with each batch of commands (DESIGN.md, "History and its times"). Followers
+ * keep it too, so that a new leader need not wait for it. When this host's clock is set, the cluster's clock follows
+ * only if the voters confirm that.
  */
 export class Timestamps implements Feature, Timestamper {
   readonly #driver: Driver;
@@ -26,7 +30,9 @@ export class Timestamps implements Feature, Timestamper {
   #dueMs: MonotonicMs = -Infinity;
   /** By how much the cluster's clock was set since the last timestamp. */
   #stepMs = 0;
-  /** The last timestamp. The next one repeats its flags if the core has refused its command. */
+  /**
+   * The last timestamp. If the core has refused its command, the next timestamp carries over `stepMs` and `isFirst`.
+   */
   #last = { term: 0, index: 0, wallMs: 0, stepMs: 0, isFirst: false };
 
   constructor(driver: Driver, wallClock: ClusterClock) {
@@ -35,12 +41,15 @@ export class Timestamps implements Feature, Timestamper {
     this.#ownMs = wallClock.ownMs();
   }
 
-  /** Whether the cluster version has timestamps. A new leader appends nothing before it has applied a raise: see `NilextMode.decidingIndex`. */
+  /**
+   * Whether the cluster version has timestamps. A new leader appends nothing while its log has an unapplied raise: see
+   * `NilextMode.decidingIndex`.
+   */
   get isOn(): boolean {
     return this.#driver.store.versions.clusterVersion >= timestampsVersion;
   }
 
-  /** Writes wait for one attempt only, so that a failure of pings does not stop them. */
+  /** Writes wait only for the first attempt to measure the time, so that failing pings do not block them. */
   get isReady(): boolean {
     if (this.#hasAsked || !this.isOn || this.#driver.core.role !== 'leader') return true;
     void this.#measure();
@@ -66,7 +75,7 @@ export class Timestamps implements Feature, Timestamper {
     const { core, store } = this.#driver;
     const { role, term, log } = core.state;
     if (role.kind !== 'leader' || !this.isOn) return proposals;
-    // A backup leaves out the key for tokens, and would lose its timestamp.
+    // Never stamp the token key's command: a backup leaves it out, and would lose the timestamp with it.
     const at = proposals.findIndex(({ data }) => !isTokenKey(data));
     const first = proposals[at];
     if (first === undefined) return proposals;
@@ -77,7 +86,7 @@ export class Timestamps implements Feature, Timestamper {
       term,
       index: log.lastIndex + 1 + at,
       wallMs: Math.max(0, Math.floor(this.nowMs())) + 1,
-      // A leader in between may have logged the step.
+      // A new term drops the step, because another leader may have logged it meanwhile.
       stepMs: isNewTerm ? 0 : this.#stepMs + (wasRefused ? last.stepMs : 0),
       isFirst: isNewTerm ? logClockOf(store) === null : wasRefused && last.isFirst,
     };
@@ -104,7 +113,10 @@ export class Timestamps implements Feature, Timestamper {
     this.#driver.wake();
   }
 
-  /** While the voters are split, the clock stays. At a start, it is the earlier side, unless the log is past that. */
+  /**
+   * Moves the cluster's clock into the measured range. While the voters disagree, a clock within the range stays. The
+   * first measurement takes the earliest time, or the latest if the log's last timestamp is past the earliest.
+   */
   #adopt({ lowMs, highMs, ownMs, atMs }: Measurement): void {
     this.nowMs();
     const isLowPassed = atMs + lowMs + pingToleranceMs < (logClockOf(this.#driver.store)?.wallMs ?? 0);

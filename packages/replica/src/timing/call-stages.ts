@@ -27,7 +27,7 @@ export type StageSources = {
  */
 export type LogWait = 'write' | 'read' | 'ordering';
 
-/** A shorter stage counts towards the next one. So a fast request adds nothing up, and allocates nothing. */
+/** A shorter stage counts towards the next one. So a fast request needs no accounting and no allocation. */
 const stageMinMs = 5;
 
 /** The stages of a call, or undefined if nobody times it. They are no part of the public type `Call`. */
@@ -37,7 +37,7 @@ export function stagesOf(call: Call): CallStages | undefined {
 
 /**
  * Where one call has spent its time. It begins in the stage `queue`. Time in which the event loop was blocked counts as
- * `event-loop` in any stage, because a disk or a peer that answers then is not heard.
+ * `event-loop` in any stage, because the member cannot handle an answer of a disk or a peer then.
  */
 export class CallStages {
   /** For how long the request may have waited in its socket before it began. */
@@ -49,7 +49,7 @@ export class CallStages {
   #index: number | null = null;
   /** When a read has got its index. */
   #confirmedMs: MonotonicMs = 0;
-  /** The time before this moment is in `#times`. */
+  /** The time up to this moment is already counted in `#times`. */
   #sinceMs: MonotonicMs;
   #times: StageTimes | null = null;
 
@@ -103,7 +103,7 @@ export class CallStages {
     if (this.#wait === 'read') spend('replication', this.#index === null ? nowMs : this.#confirmedMs);
     // A follower gets the entry from the leader. The leader has it at once.
     if (this.#wait !== 'ordering') spend('replication', log.appended.reachedMs(index));
-    // The peers work during the flush, so they count only for what they take longer.
+    // Replication overlaps with the flush, so only the time beyond the flush counts as replication.
     spend('flush', log.flushed.reachedMs(index));
     spend('replication', log.committed.reachedMs(index));
     spend('apply', nowMs);

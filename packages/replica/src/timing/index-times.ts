@@ -6,7 +6,7 @@ import { Series } from './series.ts';
 const resolutionMs = 2;
 const recordsMax = 4096;
 
-/** When a position in the log, such as the commit index, has reached each index. */
+/** Records when a position in the log, such as the commit index, has reached each index. */
 export class IndexTimes {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #times = new Series(recordsMax);

@@ -3,7 +3,9 @@ import type { Ticker } from './ticker.ts';
 import type { Clock, Timer } from '../ports.ts';
 import { periodMinMs, Periods } from './periods.ts';
 
-/** Without a request for so long, the member's ticks take the place of the timer, so that it wakes up no more often. */
+/**
+ * After this time without a request, the member's ticks replace the timer, so that an idle member has no extra wakeups.
+ */
 const idleAfterMs = 10_000;
 
 /** Finds out when the event loop was blocked, by how late a timer fires. Call `stop` at the end. */
@@ -12,17 +14,17 @@ export class LoopStalls {
   readonly #intervalMs: number;
   readonly #ticker: Pick<Ticker, 'dueMs' | 'share'> | undefined;
   readonly #stalls = new Periods();
-  /** Its own timer or its share of the ticks. */
+  /** The probe: either a dedicated timer or a callback on the member's ticks. */
   #timer: Timer | null = null;
-  /** When its own timer is due. Null while the ticks take its place. */
+  /** When the dedicated timer is due. Null while the ticks replace it. */
   #dueMs: MonotonicMs | null = null;
   #requestMs: MonotonicMs = Number.NEGATIVE_INFINITY;
-  /** The end of the last stall. The timer and the tick can both be late by it, and it counts once. */
+  /** The end of the last stall. A stall can delay both the timer and the tick, and must count only once. */
   #countedMs: MonotonicMs = Number.NEGATIVE_INFINITY;
-  /** The last stall, until the sockets have been read once after it. */
+  /** The length of the last stall, until the sockets have been read once after it. */
   #unreadMs = 0;
 
-  /** A stall is found too short by up to `intervalMs`, or by up to a tick if the member was idle. */
+  /** A stall is underestimated by up to `intervalMs`, or by up to a tick if the member was idle. */
   constructor(clock: Clock, intervalMs: number, ticker?: Pick<Ticker, 'dueMs' | 'share'>) {
     this.#clock = clock;
     this.#intervalMs = Math.max(intervalMs, periodMinMs);
@@ -30,7 +32,10 @@ export class LoopStalls {
     this.#arm(clock.monotonicMs());
   }
 
-  /** Called for each request. Returns for how long it may have waited in its socket, because the loop was blocked until now. */
+  /**
+   * Called for each request. Returns how long the request may have waited in its socket, because the loop was blocked
+   * until now.
+   */
   arrived(nowMs: MonotonicMs): number {
     this.#requestMs = nowMs;
     if (this.#dueMs === null) {

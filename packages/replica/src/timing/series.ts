@@ -1,5 +1,5 @@
 /**
- * The latest pairs of a key and a value, with rising keys. It allocates nothing after its construction, and forgets the
+ * A ring buffer of key-value pairs with ascending keys. It allocates nothing after its construction, and forgets the
  * oldest pair when it is full.
  */
 export class Series {

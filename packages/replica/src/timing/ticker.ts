@@ -28,7 +28,9 @@ export class Ticker {
     });
   }
 
-  /** Calls back before each tick until the result is cancelled. `dueMs` is still that of this tick then. */
+  /**
+   * Calls back before each tick until the result is cancelled. During the callback, `dueMs` still refers to that tick.
+   */
   share(callback: () => void): Timer {
     this.#guests.add(callback);
     return { cancel: () => void this.#guests.delete(callback) };

@@ -6,8 +6,8 @@ import type { Feature } from '../../driver/feature.ts';
 const waitMaxMs = 100;
 
 /**
- * Notices that a member's disk or process stands still. Others may apply entries and answer clients meanwhile, even if this
- * member leads, so the time at which it applies those entries is not the time at which they took effect.
+ * Notices that a member's disk or process stands still. Other members may apply entries and answer clients meanwhile,
+ * even if this member leads, so the time at which it applies those entries is not the time at which they took effect.
  */
 export class ApplyStall implements Feature {
   readonly #driver: Driver;
@@ -22,7 +22,10 @@ export class ApplyStall implements Feature {
     this.#driver = driver;
   }
 
-  /** From when the entries that were applied last had waited for that. Others may have applied them since. */
+  /**
+   * Since when the last applied entries had been waiting to be applied. Other members may have applied them from then
+   * on.
+   */
   get dueMs(): MonotonicMs {
     return this.#dueMs;
   }

@@ -27,7 +27,10 @@ export class BackupClock {
     this.#startedWithMs = wallClock.ownMs();
   }
 
-  /** This member's own, until the voters have answered. After the raise, it is the clock of the timestamps. */
+  /**
+   * This member's own offset until the voters have answered. After the raise to cluster version 6, the offset of the
+   * clock that timestamps the log.
+   */
   get offsets(): ClockOffsets {
     if (this.#timestamps.isOn) {
       const offsetMs = this.#timestamps.nowMs() - this.#driver.clock.monotonicMs();

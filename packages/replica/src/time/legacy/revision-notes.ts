@@ -9,14 +9,15 @@ import { markOffsetMs } from '../clock-policies.ts';
 import type { Timestamps } from '../timestamps.ts';
 import { ApplyStall } from './apply-stall.ts';
 
-/** Revisions that last for a shorter time are not all marked, so that a busy member does little for the marks. */
+/** Revisions that last for a shorter time are not all marked, so that marks cost a busy member little. */
 const gapMinMs = 20;
 /** How long a leader collects marks for one entry of the log. */
 const collectMs = 1_000;
 
 /**
- * When revisions were the latest, below cluster version 6. Every member notes what it sees, and the leader moves
- * its notes through the log into the state machine. Notes are in monotonic time, and get a wall-clock time only when they are used.
+ * Records when each revision was the latest, below cluster version 6. Every member notes what it sees, and the leader
+ * moves its notes through the log into the state machine. Notes are in monotonic time, and get a wall-clock time only
+ * when they are used.
  */
 export class RevisionNotes implements Feature {
   readonly #driver: Driver;
@@ -27,21 +28,25 @@ export class RevisionNotes implements Feature {
   /** The newest revision that this member has seen to be the latest. It is not among the notes yet. */
   readonly #latest = { revision: 0, fromMs: 0, untilMs: 0 };
   #notedMs = Number.NEGATIVE_INFINITY;
-  /** Whether the member was up to date at its last look. Otherwise its revision may be far older than the cluster's. */
+  /**
+   * Whether the member was up to date at its last check. Otherwise its revision may be far older than the cluster's.
+   */
   #isCurrent = false;
-  /** The applied index at that look. */
+  /** The applied index at that check. */
   #appliedIndex = 0;
   /** The highest commit index that a leader has sent. */
   #leaderCommit = 0;
   /** When the leader was last heard. It may have committed more since. */
   #heardMs = 0;
   #appendHeardMs = 0;
-  /** When the leader logs what is unmarked. What a member finds at its start is due at once, because it may not run for long. */
+  /**
+   * When the leader next logs its notes. Those from a member's start are due at once, because it may not run for long.
+   */
   #dueMs = Number.NEGATIVE_INFINITY;
   #phase: 'collecting' | 'asking' | 'ready' = 'collecting';
   /** What to add to a note to get its wall-clock time, as the voters have last said. */
   #offsetMs = 0;
-  /** The last entry of marks that this member has appended. There is one under way at a time. */
+  /** The last entry of marks that this member has appended. Only one such entry is in flight at a time. */
   #appended = { term: 0, index: 0 };
 
   constructor(driver: Driver, wallClock: ClusterClock, timestamps: Timestamps) {
@@ -104,7 +109,10 @@ export class RevisionNotes implements Feature {
     if (this.#append()) persister.flush();
   }
 
-  /** The leader has committed entries without this member. Its heartbeats hid that, because their commit index ends with this log. */
+  /**
+   * The leader has committed entries without this member. Its heartbeats hid that, because their commit index is capped
+   * at what this member's log has.
+   */
   #retractHeartbeats(): void {
     if (this.#heardMs === this.#appendHeardMs) return;
     const latest = this.#latest;
@@ -179,7 +187,7 @@ export class RevisionNotes implements Feature {
     const { revision, fromMs, untilMs } = this.#latest;
     if (revision === 0) return [];
     const notes = [...this.#notes.marks, { revision, dateMs: fromMs }, { revision, dateMs: untilMs }];
-    // Of the last logged revision, only its end is news.
+    // For the last logged revision, only the end time is new.
     return notes
       .filter((note, at) => note.revision >= logged && notes[at + 1]?.revision !== logged)
       .map((note) => ({ revision: note.revision, dateMs: Math.max(0, Math.ceil(note.dateMs + offsetMs)) }));
