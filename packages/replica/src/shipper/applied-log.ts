@@ -7,15 +7,15 @@ import { type Attempt, waitAtMost } from './job.ts';
 
 const pieceBytes = 256 * 1024;
 const diskPollMs = 5;
-/** Damage that so many reads in a row find is on the disk, and not a fault of one read. */
+/** Damage that this many consecutive reads find is on the disk, and not a transient read error. */
 const readsMax = 3;
-/** How far before a chain's first snapshot a command is looked for. */
+/** How many entries before a chain's first snapshot are searched for a command. */
 export const witnessMaxEntries = 64;
 
 /** Whether an object is of this member's timeline. It is `unknown` if the log no longer has its entries, or they prove nothing. */
 export type Verdict = 'own' | 'foreign' | 'unknown';
 
-/** The entries that this member has applied, and which are therefore committed, as a backup has them. */
+/** Reads this member's applied, and therefore committed, entries in the form in which a backup stores them. */
 export class AppliedLog {
   readonly #driver: Pick<Driver, 'log' | 'core' | 'clock'>;
   #damagedThrough = 0;
@@ -35,7 +35,8 @@ export class AppliedLog {
     for (let next = first; next <= last; ) {
       attempt.signal.throwIfAborted();
       if (next < this.firstIndex) throw new StorageError('compacted', `entry ${next} has left the log`);
-      // A member may apply an entry before its own disk has it. Until then the disk may have another at that index.
+      // A member may apply an entry before its own disk has it. Until then the disk may have a different entry at that
+      // index.
       const through = toLogIndex(Math.min(last, log.lastIndex));
       const entries = next > through ? [] : await this.#readPiece(toLogIndex(next), through);
       const end = entries.at(-1);
@@ -55,7 +56,7 @@ export class AppliedLog {
         return await this.#driver.log.read(first, last, pieceBytes);
       } catch (error) {
         if (!(error instanceof StorageError) || error.code !== 'damaged') throw error;
-        // Damage also hides the entries that are appended soon after it, which the core still has.
+        // Damage also makes the entries appended soon after it unreadable, but the core still has those in its cache.
         const cached = this.#driver.core.state.log.cache.filter(
           ({ index }) => first <= index && index <= last,
         );
@@ -82,7 +83,10 @@ export class AppliedLog {
     return result;
   }
 
-  /** The link for a chain that begins after `index`: that of the entries from the last command on. Null if there is none. */
+  /**
+   * The link for a chain that begins after `index`: that of the entries from the last command on. Null if no recent
+   * entry is a command.
+   */
   async firstLink(index: number, attempt: Attempt): Promise<number | null> {
     const entries: StoreEntry[] = [];
     for (let at = index; at >= this.firstIndex && at > index - witnessMaxEntries; at -= 1) {

@@ -4,17 +4,26 @@ import type { OwnChain } from './chain-finder.ts';
 import { allOf, listObjects, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 
-/** What the names in the bucket say about the leader's chain. No object was read for it. */
+/** What the names in the bucket say about the leader's chain. The check reads no object. */
 export type ChainCheck =
   /** The end of the chain cannot be restored. */
   | { readonly kind: 'broken'; readonly problem: string }
-  /** The end can be restored, and the moments from `start` on. `gap` says why the snapshot before that does not lead there. */
+  /**
+   * Every moment from `start` to the end can be restored. `gap` says why the previous snapshot does not lead to
+   * `start`.
+   */
   | { readonly kind: 'restorable'; readonly start: ChainPoint; readonly gap: string | null };
 
-/** Checks the chain now. Null unless the member writes a chain that it takes for restorable. Rejects with a BucketError. */
+/**
+ * Checks the chain now. Null unless the member writes a chain that it believes to be restorable. Rejects with a
+ * BucketError.
+ */
 export type CheckChain = (signal: AbortSignal) => Promise<ChainCheck | null>;
 
-/** After so many segments, or so much time, the check goes back to no earlier snapshot. S3 lists 1,000 names a request. */
+/**
+ * After so many segments, or so much time, the check stops going back to earlier snapshots. S3 lists 1,000 names a
+ * request.
+ */
 const historyMax = { segments: 10_000, ms: 500 };
 
 /**
@@ -57,7 +66,7 @@ export async function checkChain(
   return { kind: 'restorable', start: oldest, gap: null };
 }
 
-/** The leader repairs only what is missing. */
+/** A truncated object must be deleted first, because the leader repairs only missing objects. */
 function cutShort(object: Stored): string {
   return `the object ${objectName(object)} has lost content, and must be deleted`;
 }
@@ -77,7 +86,7 @@ async function follow(
   for await (const segment of listObjects(bucket, snapshot, range, attempt)) {
     segments += 1;
     if (segment.kind !== 'segment' || segment.firstIndex > target.index) break;
-    // A later segment may still close the gap, because those of a deposed leader overlap.
+    // A later segment may still close the gap, because a deposed leader's segments overlap with its successor's.
     if (segment.firstIndex > reached.index + 1) continue;
     if (segment.sizeBytes === 0) return { problem: cutShort(segment), segments };
     if (segment.index >= target.index) return { problem: null, segments };

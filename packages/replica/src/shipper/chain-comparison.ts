@@ -31,12 +31,15 @@ type Relation =
 
 export type Comparison = { readonly kind: Relation; readonly end: ChainPoint };
 
-/** So many segments of a chain are compared with the log. Usually the names decide, or the last segment does. */
+/**
+ * At most this many segments of a chain are compared with the log. Usually the names decide, or the last segment does.
+ */
 const comparedMax = 8;
 
 /**
- * Looks in a chain for proof of writes that the cluster lacks. Two logs that differ at an index share nothing after it. So the chain
- * has such a write if its last revision is higher than one that either log had just before that index.
+ * Looks in a chain for proof of writes that the cluster lacks. Two logs that differ at an index share nothing after it.
+ * So the chain has such a write if its last revision is higher than the revision that either log had just before that
+ * index.
  */
 export class ChainComparison {
   readonly #driver: Driver;
@@ -54,7 +57,7 @@ export class ChainComparison {
     const { store, clock, electionTimeoutMs } = this.#driver;
     const { bucket } = this.#options;
     const snapshots = await allOf(listObjects(bucket, id, { kind: 'snapshot' }, attempt));
-    // The segments since the newest snapshot may have no write.
+    // Start at the second newest snapshot, because the segments since the newest may contain no write.
     const fromIndex = snapshots.at(-2)?.index ?? 0;
     const line = lineOf(await allOf(listObjects(bucket, id, { kind: 'segment', fromIndex }, attempt)));
     const points = [...line, ...snapshots].toSorted((left, right) => left.index - right.index);
@@ -87,7 +90,7 @@ export class ChainComparison {
     return { end, kind: foreignIndex <= firstIndex ? 'foreign' : 'foreign-tail' };
   }
 
-  /** The cluster's revision after an entry was no higher than this. */
+  /** An upper bound on the cluster's revision after the entry at `index`. */
   #revisionAtMost(index: number): number {
     const { store } = this.#driver;
     return lineageOf(store).starts.find((start) => start.index > index)?.revision ?? store.revision;
@@ -102,7 +105,10 @@ export class ChainComparison {
     );
   }
 
-  /** A segment that is damaged, has another key or is of a later release gives no entries. Its name still counts. */
+  /**
+   * A segment that is damaged, has another encryption key or is from a later release yields no entries. Its name still
+   * counts.
+   */
   async #read(
     segment: SegmentObject,
     attempt: Attempt,
@@ -123,7 +129,9 @@ export class ChainComparison {
     }
   }
 
-  /** The index of the first of these consecutive entries that the cluster is known to have otherwise, or Infinity. */
+  /**
+   * The index of the first of these consecutive entries that is known to differ from the cluster's log, or Infinity.
+   */
   async #firstForeign(entries: readonly StoreEntry[], attempt: Attempt): Promise<number> {
     const { store } = this.#driver;
     const firstIndex = entries[0]?.index;
@@ -152,7 +160,10 @@ export class ChainComparison {
   }
 }
 
-/** The names have revisions only for the ends of segments, so they cannot tell on which side of a branch point a put lies. */
+/**
+ * Object names have revisions only for the ends of segments, so they cannot tell whether a put lies before or after the
+ * point where the logs diverge.
+ */
 function mayPutKey(body: CommandBody): boolean {
   let mayPut = false;
   tellEffects(body, { write: () => (mayPut = true) });

@@ -13,7 +13,7 @@ import type { ChainTimelines } from './chain-timelines.ts';
 import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 
-/** A chain of this member's timeline, as far as it knows it. */
+/** A chain of this member's timeline, as far as the member knows the chain. */
 export type OwnChain = {
   readonly id: ChainId;
   /** The oldest snapshot, or null. */
@@ -32,18 +32,27 @@ export type OwnChain = {
   readonly isAhead: boolean;
 };
 
-/** Each copy of this cluster has left a chain, and so has each timeline without an id. Each costs two listings. */
+/**
+ * The most chains that a search examines, at two listings each. Every copy of this cluster leaves a chain, and so does
+ * every timeline without an id.
+ */
 export const examinedMax = 8;
 
-/** Finds the chain that this member may continue. Another history id rules a chain out, but only the log proves one: a copy has the same id. */
+/**
+ * Finds the chain that this member may continue. A different history id rules a chain out, but only the log can prove
+ * that a chain is this cluster's, because a copy of the cluster has the same id.
+ */
 export class ChainFinder {
   /** The chains that this member has begun, or has proved to be of its timeline. */
   readonly own = new Set<string>();
-  /** The end of a chain that could not be judged, as by a member that came by a snapshot. It serves only the status. */
+  /**
+   * The end of a chain that this member could not judge, for example because a snapshot has replaced its log. Used only
+   * for the status.
+   */
   unproven: ChainPoint | null = null;
   /** The last chain of this cluster id at the last search, whatever its timeline. */
   newest: string | undefined;
-  /** The chains that hold another timeline, or that this member's key does not open. */
+  /** The chains that hold another timeline, or that this member's key does not decrypt. */
   readonly #refused = new Set<string>();
   readonly #driver: Driver;
   readonly #options: BackupOptions;
@@ -57,7 +66,7 @@ export class ChainFinder {
     this.#timelines = timelines;
   }
 
-  /** The own chain that reaches farthest, or null. */
+  /** The chain of this member's timeline that reaches farthest, or null. */
   async find(known: OwnChain | null, attempt: Attempt): Promise<OwnChain | null> {
     const { clusterId } = this.#driver.options;
     const listed = await listChains(this.#options.bucket, clusterId, attempt);
@@ -74,7 +83,8 @@ export class ChainFinder {
       if (result.status === 'rejected') throw result.reason;
       if (result.value !== null && (best === null || isBetter(result.value, best))) best = result.value;
     }
-    // The cluster has gone on in another chain, so this member will never prove the rest of one that is still ahead.
+    // The cluster has gone on in another chain, so this member will never prove the rest of a chain that is still
+    // ahead.
     for (const result of results) {
       if (result.status === 'fulfilled' && result.value?.isAhead === true && result.value !== best)
         this.own.delete(result.value.id.chain);
@@ -82,7 +92,10 @@ export class ChainFinder {
     return best;
   }
 
-  /** What has become of a chain, by one listing from its known end. Null unless it has simply stayed or grown: then examine it. */
+  /**
+   * Updates a known chain with one listing from its known end. Returns null unless the chain is unchanged or has simply
+   * grown. After null, the caller must use `examine`.
+   */
   async follow(known: OwnChain, attempt: Attempt): Promise<OwnChain | null> {
     const range = { kind: 'segment', fromIndex: known.listedThrough } as const;
     const listed = await allOf(listObjects(this.#options.bucket, known.id, range, attempt));
@@ -109,7 +122,10 @@ export class ChainFinder {
     };
   }
 
-  /** The state of a chain, or null if it cannot be shown to be the own. The end of `known` needs no proof. */
+  /**
+   * The state of a chain, or null if it cannot be proved to be of this member's timeline. The end of `known` needs no
+   * proof.
+   */
   async examine(id: ChainId, known: OwnChain | null, attempt: Attempt): Promise<OwnChain | null> {
     const { bucket } = this.#options;
     const snapshots = await allOf(listObjects(bucket, id, { kind: 'snapshot' }, attempt));
@@ -163,7 +179,9 @@ export class ChainFinder {
     return index <= store.appliedIndex ? 'no' : 'foreign';
   }
 
-  /** A segment that does not lead to `end` is from a deposed leader, or from a copy of this cluster that has gone its own way. */
+  /**
+   * A segment that does not lead to `end` is from a deposed leader, or from a copy of this cluster that has diverged.
+   */
   async #isForked(end: BackupObject, segments: readonly Stored[], attempt: Attempt): Promise<boolean> {
     let { index, link } = end;
     for (const segment of segments.toReversed()) {
@@ -178,7 +196,9 @@ export class ChainFinder {
     return false;
   }
 
-  /** A chain has one key, because a restore is given one. */
+  /**
+   * Whether this member's key decrypts the object. A chain must have a single key, because a restore is given only one.
+   */
   async #opens(object: BackupObject, { signal }: Attempt): Promise<boolean> {
     const { bucket, sealer } = this.#options;
     const name = objectName(object);

@@ -47,8 +47,9 @@ export async function* listObjects(
 }
 
 /**
- * Names a chain so that it sorts after the `newest` one, whatever the clock says. If it replaces a chain of the same timeline, its
- * last 24 bits say so. That lets retention recognize the old chain when no log reaches back to it any more.
+ * Names a chain so that it sorts after the `newest` one, whatever the clock says. If it replaces a chain of the same
+ * timeline, the last 24 bits of the name identify that chain. That lets retention recognize the old chain when no log
+ * reaches back to it any more.
  */
 export function nameChain(
   wallMs: number,
@@ -61,7 +62,6 @@ export function nameChain(
   return newChainName(startMs, random.integer(2 ** 8) * 2 ** 24 + check);
 }
 
-/** All that `listObjects` lists. */
 export async function allOf(objects: AsyncIterable<Stored>): Promise<Stored[]> {
   const all: Stored[] = [];
   for await (const object of objects) all.push(object);

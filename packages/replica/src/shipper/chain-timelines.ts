@@ -16,7 +16,7 @@ import { type Attempt, withProgress } from './job.ts';
 export class ChainTimelines {
   readonly #driver: Driver;
   readonly #options: BackupOptions;
-  /** As of the last listing, with this member's changes since. */
+  /** The names of the records at the last listing, with this member's changes since. */
   #names = new Set<string>();
 
   constructor(driver: Driver, options: BackupOptions) {
@@ -36,21 +36,23 @@ export class ChainTimelines {
     this.#names = names;
   }
 
-  /** Whether a chain has an id that this member has not. For a member that lags, that may change. */
+  /**
+   * Whether the chain is recorded with a history id other than this member's. For a member that lags, that may change.
+   */
   isOfOther(chain: string): boolean {
     const ownId = this.#ownId;
     return this.#recordsOf(chain).some(({ historyId }) => historyId !== ownId);
   }
 
-  /** Whether this member has an id, and does not know that the chain has all records that this member would write. */
+  /** Whether the chain may lack a record that this member would write. False while the member has no history id. */
   isUnrecorded(chain: string): boolean {
     return this.#missing(chain).length > 0;
   }
 
-  /** Lets a chain say this member's id, unless it says another. */
+  /** Records this member's history id for the chain, unless the chain has a different id. */
   async record(chain: string, attempt: Attempt): Promise<void> {
     if (!this.isUnrecorded(chain)) return;
-    // A copy from before the raise has proved the same chain, and may have got its id first.
+    // A copy of the cluster from before the version raise can prove the same chain, and may have recorded its id first.
     await this.refresh(attempt);
     if (this.isOfOther(chain)) return;
     const { bucket, sealer } = this.#options;

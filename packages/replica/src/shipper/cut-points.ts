@@ -11,8 +11,9 @@ const pointBytes = 24;
 const pointsMax = 1_024;
 
 /**
- * Entries of a long backlog with their revisions, in a file of the data directory. A segment can only end where the revision is
- * known, and the log does not say it. Without these, a restarted member would have to put its whole backlog into one segment.
+ * Keeps the revisions at some entries of a long backlog, in a file of the data directory. A segment can only end where
+ * the revision is known, and the log has no revisions. Without these cut points, a restarted member would have to put
+ * its whole backlog into one segment.
  */
 export class CutPoints {
   readonly #driver: Driver;
@@ -31,7 +32,7 @@ export class CutPoints {
     return this.#points.at(-1)?.index ?? 0;
   }
 
-  /** Adds the applied entry, and forgets what the log has dropped. It is durable on return. */
+  /** Adds a point at the last applied entry, and forgets the points that the log has dropped. Durable on return. */
   async add(): Promise<void> {
     const { store, log } = this.#driver;
     const point = { index: store.appliedIndex, term: store.appliedTerm, revision: store.revision };
@@ -51,7 +52,10 @@ export class CutPoints {
     await this.#fileSystem.syncDirectory(this.#directory);
   }
 
-  /** Divides the marks after the entry `fromIndex` at the points. Each part has the timestamps of the whole. */
+  /**
+   * Divides the marks after the entry `fromIndex` at the points. Each part keeps the timestamps of the mark that it
+   * came from.
+   */
   async divide(fromIndex: number, marks: readonly SegmentTimeMark[]): Promise<SegmentTimeMark[]> {
     await this.#load();
     const parts = this.#points.flatMap(({ index, term, revision }) => {

@@ -6,13 +6,16 @@ import type { Clock } from '../ports.ts';
 /** One try of a job. */
 export interface Attempt {
   readonly signal: AbortSignal;
-  /** Says that the work goes on. Throws if the attempt was aborted. */
+  /** Reports progress, which restarts the stall timeout. Throws if the attempt was aborted. */
   progressed(): void;
 }
 
 export type JobOptions = {
   readonly clock: Clock;
-  /** An attempt without progress for so long is aborted. Each such attempt in a row doubles it, for a bucket that is only slow. */
+  /**
+   * An attempt without progress for so long is aborted. Each such attempt in a row doubles the timeout, in case the
+   * bucket is only slow.
+   */
   readonly stallMs: number;
   readonly retryMaxMs: number;
   readonly failed: (error: Error, isFirst: boolean) => void;
@@ -40,7 +43,7 @@ export class Job {
     return this.#running !== null;
   }
 
-  /** Whether an attempt may start. Call it regularly, because it also aborts one that has stalled. */
+  /** Whether an attempt may start. Call it regularly, because it also aborts a stalled attempt. */
   poll(nowMs: MonotonicMs): boolean {
     if (this.#running === null) return nowMs >= this.#retryAtMs;
     const { controller } = this.#running;

@@ -9,7 +9,7 @@ import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 import { Succession } from './succession.ts';
 
-/** History is removed at most so many times as fast as time passes. A wrong clock thus leaves time to notice it. */
+/** History is removed at most so many times as fast as time passes. That leaves time to notice a wrong clock. */
 const speedMax = 4;
 /** A snapshot with its segments counts as at most this much history, so that a long idle period does not delay the removal. */
 const generationMaxMs = 24 * 3_600_000;
@@ -34,7 +34,10 @@ export class Retention {
     this.#creditedAtMs = driver.clock.monotonicMs();
   }
 
-  /** `own` are chains that are known to be of this timeline. It runs every `everyMs`. Resolves with the snapshots that `current` keeps. */
+  /**
+   * `own` are chains that are known to be of this timeline. The caller runs this every `everyMs`. Resolves with the
+   * snapshots that `current` keeps.
+   */
   async run(
     current: ChainId,
     own: ReadonlySet<string>,
@@ -44,7 +47,7 @@ export class Retention {
     const nowMs = this.#driver.clock.monotonicMs();
     this.#creditMs = Math.min(this.#creditMs + speedMax * (nowMs - this.#creditedAtMs), speedMax * everyMs);
     this.#creditedAtMs = nowMs;
-    // First, because a bucket may refuse every removal.
+    // This comes first, because a bucket that refuses removals makes the rest fail.
     await new Succession(this.#driver, this.#options).disputeClaims(attempt);
     const chains = await this.#ownChains(current, own, attempt);
     const cutoffMs = removalTimeMs(await this.#wallClock.measure()) - this.#options.retentionMs;
@@ -79,14 +82,15 @@ export class Retention {
     return chains;
   }
 
-  /** Removes what is before the newest snapshot from before the cutoff. Returns the snapshots that remain. */
+  /** Removes the objects that precede the newest snapshot older than the cutoff. Returns the remaining snapshots. */
   async #trim({ id, snapshots }: Listed, cutoffMs: number, attempt: Attempt): Promise<readonly Stored[]> {
     const nowMs = cutoffMs + this.#options.retentionMs;
     let kept = snapshots;
     for (;;) {
       const [oldest, ...later] = kept;
       if (oldest === undefined) return kept;
-      // Timestamps in the future, and timestamps that go back, are from wrong clocks. The next sound snapshot decides for them.
+      // Timestamps in the future, and timestamps that go back, are from wrong clocks. Use the next snapshot with a
+      // plausible timestamp instead.
       const fromMs = oldest.wallMs <= nowMs ? oldest.wallMs : 0;
       const next = later.find(({ wallMs }) => wallMs >= fromMs && wallMs <= nowMs);
       if (next === undefined || next.wallMs > cutoffMs || !this.#spend(next.wallMs - oldest.wallMs)) {

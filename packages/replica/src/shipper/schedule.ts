@@ -4,9 +4,12 @@ import type { OwnChain } from './chain-finder.ts';
 
 /** While there are writes, a snapshot is made at least this often, and twice in the retention period. */
 const snapshotEveryMaxMs = 24 * 3_600_000;
-/** How long the first write after a pause waits for others to share its upload. */
+/** How long the first write after a pause waits for more writes to share its upload. */
 const gatherMaxMs = 2_000;
-/** Most listings ask only for new segments. One in so many covers all since the last snapshot, which takes many pages. */
+/**
+ * Most listings ask only for new segments. One in this many is an audit of all segments since the last snapshot, which
+ * takes many pages.
+ */
 const listingsPerAudit = 60;
 
 /** When the work on a bucket is due. This decides what a backup costs. */
@@ -33,7 +36,10 @@ export class Schedule {
     this.#snapshotEveryMs = Math.min(snapshotEveryMaxMs, retentionMs / 2);
   }
 
-  /** `pendingSinceMs` is the time of the oldest write that the bucket lacks. What an upload has left over does not wait. */
+  /**
+   * `pendingSinceMs` is the time of the oldest write that the bucket lacks. Writes that the last upload left over do
+   * not wait for the interval.
+   */
   isSegmentDue(pendingSinceMs: MonotonicMs | null, nowMs: MonotonicMs): boolean {
     if (pendingSinceMs === null || nowMs - pendingSinceMs < this.gatherMs) return false;
     return pendingSinceMs < this.lastMs.segment || nowMs - this.lastMs.segment >= this.limits.segmentEveryMs;
@@ -59,7 +65,7 @@ export class Schedule {
     return nowMs - this.lastMs.audit >= listingsPerAudit * this.limits.lookEveryMs;
   }
 
-  /** Makes the next listing a whole one, and due at once. */
+  /** Makes the next listing an audit, and makes it due at once. */
   requestAudit(): void {
     this.lastMs.audit = -Infinity;
     this.lastMs.listing = -Infinity;

@@ -19,9 +19,9 @@ export type Role =
 
 /** What a member knows of its chain. It outlasts a term. */
 export type ChainState = {
-  /** Since when no snapshot leads to the end, or null. */
+  /** Since when the chain's end cannot be restored, because no snapshot leads to it. Null if it can. */
   unrestorableSinceMs: MonotonicMs | null;
-  /** The last chain that is known to have an object. A new one replaces it. */
+  /** The last chain that is known to have an object. A new chain replaces this chain. */
   stored: OwnChain | null;
 } & (
   | /** None was found yet, or it was given up. */

@@ -28,16 +28,20 @@ import { Succession } from './succession.ts';
 import { Uploader } from './uploader.ts';
 import { WriteTimes } from './write-times.ts';
 
-/** Entries that nobody would miss are uploaded when they fill this part of the backlog's limit, so that the log can drop them. */
+/** Even a backlog without writes is uploaded at this fraction of `backlogMaxBytes`, so that the log can drop it. */
 const idleBacklogRatio = 1 / 16;
-/** A member that stops this soon after it has led uploads its rest. */
+/** A member that stops within this time after it has led uploads its remaining entries. */
 const handoverMaxMs = 10_000;
-/** The first chain of a history waits so long for its observer, so that a program which ends at once still gets a warning. */
+/**
+ * How long the first chain of a timeline waits for the `HistoryObserver`, so that a program which exits at once still
+ * gets its warning.
+ */
 const observerMaxMs = 1_000;
 
 /**
- * Keeps the continuous backup (DESIGN.md, "Continuous backup"). The leader uploads. The others look now and then how far it has
- * come, and keep the log and the times from there on. Each tick starts the work that is due.
+ * Keeps the continuous backup (DESIGN.md, "Continuous backup"). The leader uploads. Followers list the bucket
+ * periodically to see how far the leader has come, and keep their log and their `WriteTimes` from there on. Each tick
+ * starts the work that is due.
  */
 export class Shipper implements Feature {
   readonly #driver: Driver;
@@ -93,7 +97,7 @@ export class Shipper implements Feature {
       retention: this.#job('remove old backups', snapshotStallMs, tidyEveryMs),
       cutPoints: this.#job('note on its disk the backlog for the backup', snapshotStallMs, retryMaxMs),
     };
-    // A killed process may have left one.
+    // A killed process may have left a spool file.
     this.#jobs.snapshot.start(async () => this.#uploader.spool.remove());
   }
 
@@ -111,7 +115,8 @@ export class Shipper implements Feature {
     const isRestorable = chain !== null && chain.snapshot !== null;
     const working = isRestorable && this.#isShipping ? 'shipping' : 'starting';
     const nowMs = this.#driver.clock.monotonicMs();
-    // A longer interval was asked for, and must not raise alerts. But 0 would say that the backup lacks nothing.
+    // The extra wait of a longer `segmentEveryMs` is intended, and must not raise alerts. The age is capped rather than
+    // set to 0, which would say that the backup lacks nothing.
     const waitedMs = nowMs - (this.#pendingSinceMs ?? nowMs);
     const overdueMs = Math.max(0, waitedMs - this.#limits.segmentEveryMs);
     const countedMs = Math.min(waitedMs, defaultBackupLimits.segmentEveryMs + overdueMs);
@@ -131,7 +136,7 @@ export class Shipper implements Feature {
     };
   }
 
-  /** See `CheckChain`. The audit that follows a loss repairs it. */
+  /** See `CheckChain`. A broken chain triggers an audit, which repairs the loss of objects. */
   async checkChain(signal: AbortSignal): Promise<ChainCheck | null> {
     const chain = this.#chain;
     if (this.#role.term === null || chain === null || chain.snapshot === null) return null;
@@ -211,8 +216,8 @@ export class Shipper implements Feature {
   }
 
   /**
-   * Before a clean stop of a member that leads or has just led: uploads the rest, for at most `stopMaxMs`. A leader also does
-   * the other work that is due, because a program that always ends soon has no other time for it.
+   * Before a clean stop of a member that leads or has just led: uploads the remaining entries, for at most `stopMaxMs`.
+   * A leader also does the other work that is due, because a short-lived program has no other time for it.
    */
   async drain(): Promise<void> {
     const { clock, isStopped } = this.#driver;
@@ -259,7 +264,7 @@ export class Shipper implements Feature {
     await waitAtMost(this.#driver.clock, this.#limits.stopMaxMs, ended);
   }
 
-  /** When the oldest write was applied that is not known to be uploaded, or null. */
+  /** When the oldest write that is not known to be uploaded was applied, or null. */
   get #pendingSinceMs(): MonotonicMs | null {
     const end = (this.#chain ?? this.#state.stored)?.end ?? { index: 0, revision: 0 };
     const seen = this.#role.term === null ? this.#finder.unproven : null;
@@ -337,7 +342,7 @@ export class Shipper implements Feature {
     if (!this.#isShipping || this.#staleCheck.isHolding) return;
     if (this.#chain === null) return this.#begin(attempt);
     if (!(await this.#recordTimeline(this.#chain, attempt))) return;
-    // One segment a tick may be less than is written.
+    // One segment per tick may not keep up with the writes.
     const { appliedIndex } = this.#driver.store;
     while (this.#chain !== null && this.#isSegmentDue(this.#chain, clock.monotonicMs())) {
       const chain = this.#chain;
@@ -356,7 +361,7 @@ export class Shipper implements Feature {
       this.#staleCheck.found(found);
       await this.#unshipped.noteUnseenWrites(found.end, attempt);
     }
-    // Before that, a leader may not have applied its history id and its cluster version again.
+    // Until it applies an entry of its term, a leader may not have replayed its history id and its cluster version.
     const isInOffice = store.appliedTerm === this.#role.term;
     const freshness = isInOffice ? await this.#staleCheck.check(found, attempt) : null;
     attempt.progressed();
@@ -390,7 +395,7 @@ export class Shipper implements Feature {
   async #findChain(known: OwnChain | null, attempt: Attempt): Promise<OwnChain | null> {
     const nowMs = this.#driver.clock.monotonicMs();
     const { name } = this.#role;
-    // If the chain has not grown, the leader may have begun another.
+    // If the chain has not grown, the leader may have begun another chain.
     const isCurrent = (chain: OwnChain | null): boolean =>
       name === 'shipping' || (chain?.end.index ?? 0) > (known?.end.index ?? Infinity);
     if (
@@ -425,7 +430,8 @@ export class Shipper implements Feature {
     const loggedMs = logClockOf(store)?.wallMs;
     this.#times.endPeriod();
     const link = await this.#log.firstLink(index, attempt);
-    // No other member could recognize a chain without a command before it. A starting member soon publishes itself.
+    // Wait briefly for a command, because no other member could recognize a chain that has none before it. A starting
+    // member soon proposes a command, when it publishes itself.
     if (link === null && clock.monotonicMs() - this.#schedule.lastMs.listing < this.#schedule.gatherMs) {
       return waitAtMost(clock, this.#limits.markEveryMs);
     }
@@ -464,7 +470,10 @@ export class Shipper implements Feature {
     await this.#recordTimeline(begun, attempt);
   }
 
-  /** Comes before each upload. Resolves with false if the chain has turned out to be of another timeline. */
+  /**
+   * Records the chain's history id before each upload. Resolves with false if the chain has turned out to be of another
+   * timeline.
+   */
   async #recordTimeline({ id: { chain } }: OwnChain, attempt: Attempt): Promise<boolean> {
     await this.#timelines.record(chain, attempt);
     if (!this.#timelines.isOfOther(chain)) return true;

@@ -5,8 +5,8 @@ const pieceBytes = 1024 * 1024;
 const fileName = 'backup-upload.tmp';
 
 /**
- * A file in the data directory that holds a snapshot during its upload. An open snapshot delays the store's compaction, so the
- * bucket must not decide how long it is open. The file is never synced, because no later process reads it.
+ * A file in the data directory that holds a snapshot during its upload. An open snapshot delays the store's compaction,
+ * so a slow bucket must not keep the snapshot open. The file is never synced, because no later process reads it.
  */
 export class Spool {
   readonly #fileSystem: FileSystem;
@@ -39,7 +39,7 @@ export class Spool {
     return this.#sizeBytes;
   }
 
-  /** Throws at the end if the disk has returned other bytes, so that the bucket drops them. */
+  /** Throws at the end if the checksum differs from what was written, so that the bucket discards the upload. */
   async *read(): AsyncGenerator<Uint8Array, void> {
     const file = await this.#fileSystem.open(this.#path, 'read');
     try {

@@ -23,20 +23,26 @@ export type StaleCheckParts = {
 
 /** What a leader may do with the backup. */
 export type Freshness =
-  /** Nothing shows that the cluster was set back. */
+  /** Nothing shows that the cluster was rolled back. */
   | 'current'
   /** The backup has writes that the cluster lacks, and stays as it is until the operator decides. */
   | 'stale'
-  /** The operator has kept the cluster's data. A new chain, which sorts after the other, records that. */
+  /**
+   * The operator has kept the cluster's data. A new chain, which sorts after the chain with the lost writes, records
+   * that.
+   */
   | 'overruled';
 
 type Loss = { readonly chain: string; readonly end: ChainPoint };
 
-/** Has the alarm STALE raised if the backup shows that the cluster was set back. DESIGN.md, "Continuous backup", has the rules. */
+/**
+ * Reports the alarm STALE if the backup shows that the cluster was rolled back. DESIGN.md, "Continuous backup", has the
+ * rules.
+ */
 export class StaleCheck {
   /**
-   * The chains that this process has begun, or has seen end in its own log while they were the newest. What others have written
-   * to the bucket since then is from a copy that runs beside this cluster.
+   * The chains that this process has begun, or whose end it has found in its own log while they were the newest.
+   * Whatever another writer has added to the bucket since then is from a copy that runs beside this cluster.
    */
   readonly witnessed = new Set<string>();
   readonly #driver: Driver;
@@ -105,7 +111,8 @@ export class StaleCheck {
     const listed = await listChains(this.#options.bucket, clusterId, attempt);
     if (listed.length === 0 || listed.some((chain) => this.witnessed.has(chain))) return null;
     await timelines.refresh(attempt);
-    // A chain of releases up to 0.4.0 is unrecorded too. They let a clone share the backup, and an upgrade must not stop for that.
+    // Skip unrecorded chains, which include those of releases up to 0.4.0. Those releases let a clone share the backup,
+    // and that must not stop an upgrade.
     const chains = listed.filter((chain) => !timelines.isOfOther(chain) && !timelines.isUnrecorded(chain));
     let loss: Loss | null = null;
     for (const chain of chains.slice(-examinedMax).toReversed()) {
@@ -124,7 +131,10 @@ export class StaleCheck {
   }
 }
 
-/** Whether a chain went on after a later one began. Then they ran side by side, and the later one is not its continuation. */
+/**
+ * Whether a chain still grew after the `later` chain began. Then both ran side by side, and `later` is not its
+ * continuation.
+ */
 function hasOutlasted(end: ChainPoint, later: string): boolean {
   return end.wallMs > chainStartMs(later) + clockToleranceMs;
 }

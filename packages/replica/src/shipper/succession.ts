@@ -13,7 +13,7 @@ import type { BackupOptions } from '../options/backup-options.ts';
 import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
 import { type Attempt, withProgress } from './job.ts';
 
-/** Keeps the records that say which cluster has taken the place of which (RESTORES.md of the backup). */
+/** Keeps the records that say which cluster has replaced which (RESTORES.md of the backup). */
 export class Succession {
   readonly #driver: Driver;
   readonly #options: BackupOptions;
@@ -31,7 +31,8 @@ export class Succession {
     if (origin === undefined) return;
     const { sourceId, sourceRevision, startRevision } = origin;
     const own = await this.#lastObject(clusterId, attempt);
-    // A later record would cover what a replaced cluster has written meanwhile.
+    // It is too late once this cluster has uploaded: a new record would cover what a replaced cluster has written
+    // since.
     if (own !== undefined) return this.#warnOfReuse([own], store.revision);
     const records = await this.#list(attempt);
     const wallMs = Math.floor(clock.wallMs());
@@ -46,7 +47,7 @@ export class Succession {
         attempt,
       );
     }
-    // The restore of a file has not seen the bucket, which may have other restores of the same source.
+    // A restore from a file has not read the bucket, which may record other restores of the same source.
     for (const id of reachable(records, [sourceId], 'later')) {
       if (!replaced.has(id) && !records.some(({ replacedId }) => replacedId === id))
         lasts.push(await this.#lastObject(id, attempt));
@@ -54,7 +55,10 @@ export class Succession {
     this.#warnOfReuse(lasts, startRevision === 0 ? store.revision : startRevision);
   }
 
-  /** Disputes the records by which this cluster was replaced. An idle cluster uploads nothing else that would show that it runs. */
+  /**
+   * Disputes the records that claim that this cluster was replaced. An idle cluster uploads nothing else that would
+   * show that it runs.
+   */
   async disputeClaims(attempt: Attempt): Promise<void> {
     for (const claim of undisputed(await this.#list(attempt))) {
       if (claim.replacedId === this.#driver.options.clusterId) await this.#dispute(claim, attempt);

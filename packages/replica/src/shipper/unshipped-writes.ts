@@ -9,7 +9,10 @@ import type { AppliedLog } from './applied-log.ts';
 import type { Attempt } from './job.ts';
 import { isWriteWithoutRevision, type WriteTimes } from './write-times.ts';
 
-/** Notes in `WriteTimes` the writes that the bucket may lack: those that this process applies, and those of an earlier one. */
+/**
+ * Notes in `WriteTimes` the writes that the bucket may lack: those that this process applies, and those that an earlier
+ * process has applied.
+ */
 export class UnshippedWrites {
   /** Null once the log has timestamps. */
   #stall: ApplyStall | null;
@@ -45,7 +48,7 @@ export class UnshippedWrites {
     }
     // Within an entry, the store's revision may be past that of `last`.
     if (store.isWithinEntry) return;
-    // Only the leader that has proposed an entry knows that it did not take effect long ago.
+    // Only the leader that has proposed an entry knows that the entry did not take effect long ago.
     const firstIndex = toLogIndex(this.#times.lastIndex + 1);
     const isWitnessed =
       core.role === 'leader' && core.termAt(firstIndex) === core.term && firstIndex > lateThrough;
@@ -75,7 +78,7 @@ export class UnshippedWrites {
     this.#unseenThrough = 0;
   }
 
-  /** Whether the log has more than so many bytes after an entry, some of which are applied. */
+  /** Whether the log has more than `bytes` bytes of entries after `afterIndex`, some of which are applied. */
   exceeds(bytes: number, afterIndex: number): boolean {
     const { log, store } = this.#driver;
     const first = log.firstWithin(bytes);

@@ -23,7 +23,7 @@ import { Spool } from './spool.ts';
 
 export type EncodedSegment = { readonly object: SegmentObject; readonly bytes: Uint8Array };
 
-/** What an entry takes besides its data, and the room in a segment for its marks. */
+/** The size of an entry apart from its data, and the space that a segment reserves for its marks. */
 const entryOverheadBytes = 12;
 const marksMaxBytes = 1024 * 1024;
 
@@ -59,14 +59,15 @@ export class Uploader {
     wantedBytes: number,
     attempt: Attempt,
   ): Promise<EncodedSegment | null> {
-    // Until the version is raised, the release before must be able to restore the segment.
+    // Until the version is raised, the previous release must be able to restore the segment.
     const hasEarliest = this.#driver.store.versions.clusterVersion >= versionOfKind.markTimes;
     const divided = await this.cutPoints.divide(end.index, noted);
     const marks = hasEarliest
       ? divided
       : divided.map(({ index, revision, wallMs }) => ({ index, revision, wallMs }));
-    // A restore finds a step back of the clock by the names, which have only the last mark. The older format needs the later
-    // marks, because only their term shows that the first was found in the log.
+    // If the clock has stepped back, end the segment at its first mark: a restore detects the step from object names,
+    // which have only the last mark. The older format must keep the later marks, because only their newer term shows
+    // that the uploader found the first entries in its log, and did not see them take effect.
     const sinceIndex = logClockOf(this.#driver.store)?.sinceIndex ?? Infinity;
     const isStepBack =
       hasEarliest && end.index < sinceIndex && (marks[0]?.wallMs ?? Infinity) + clockToleranceMs < end.wallMs;
@@ -93,7 +94,10 @@ export class Uploader {
     );
   }
 
-  /** Resolves with the stored size. A name holds the checksum of its entries, so an object that exists is the same. */
+  /**
+   * Resolves with the stored size. A name holds the checksum of its entries, so an existing object with that name has
+   * the same entries.
+   */
   async uploadSegment({ object, bytes }: EncodedSegment, attempt: Attempt): Promise<number> {
     const name = objectName(object);
     const sizeBytes = await this.#upload(name, this.#options.sealer.seal(name, bytes), attempt);
@@ -142,7 +146,7 @@ export class Uploader {
       await pause(this.#driver.clock);
       attempt.progressed();
     }
-    // A snapshot that was closed ends early.
+    // An abort closes the snapshot, which ends the stream early. Throw then, instead of writing the footer.
     attempt.progressed();
     yield encoder.footer();
   }
@@ -161,7 +165,7 @@ export class Uploader {
         if (!attempt.signal.aborted) attempt.progressed();
       });
     } finally {
-      // A bucket may leave the content unfinished, which has a file open.
+      // A bucket may stop reading before the end, which would leave the spool file open.
       await content.return();
     }
     attempt.progressed();

@@ -19,13 +19,16 @@ type Period = {
   toMs: MonotonicMs;
 };
 
-/** Beyond this, the older half is made coarser. At ten a second, that is after half an hour without a bucket. */
+/**
+ * Beyond this many periods, the older half is merged in pairs. At ten periods a second, that happens after half an hour
+ * without an upload.
+ */
 const periodsMax = 16_384;
 
 /**
- * When this member has applied the entries that are not known to be in the bucket. Every member notes that, because it may lead
- * next. That gives the age of the backlog, and the revisions at which a segment can end. Only entries without a timestamp are
- * stamped by it.
+ * Records when this member applied the entries that are not known to be in the bucket. Every member does, because it
+ * may lead next. The records give the age of the backlog, and the revisions at which a segment can end. Their times are
+ * used in the backup only for entries that have no timestamp in the log.
  */
 export class WriteTimes {
   /** The last entry that was noted. */
@@ -123,7 +126,7 @@ export class WriteTimes {
  * like cause no upload, and go along with the next write.
  */
 export function isWriteWithoutRevision({ body }: DecodedCommand): boolean {
-  // A member makes the key for tokens by itself.
+  // The token key does not count, because a member generates it by itself.
   return (
     needsOf(body).upload && !(body.$case === 'authChange' && body.authChange.change?.$case === 'tokenKey')
   );

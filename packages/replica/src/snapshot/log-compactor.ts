@@ -14,16 +14,19 @@ export interface CompactionSnapshots {
   readonly neededAfter: number | null;
 }
 
-/** Needs entries that the state machine no longer does. It must bound how many. */
+/** Holds back the compaction of entries that the state machine no longer needs. It must bound how many it holds. */
 export interface LogHolder {
   readonly removableThrough: number;
 }
 
 /** How long to wait after a snapshot that could not be written. */
 const retryMs = 10_000;
-/** While a follower fetches a snapshot and catches up, the log stays behind it, unless it has grown to so many times the limit. */
+/**
+ * While a follower fetches a snapshot and catches up, the log keeps the entries that the follower needs, until the log
+ * reaches this multiple of `CompactionPolicy.bytes`.
+ */
 const heldMaxRatio = 4;
-/** With `followsState`, the parts of the state machine's size at which the log is compacted, and that its tail may take. */
+/** With `followsState`, these fractions of the state machine's size trigger a compaction, and limit the log's tail. */
 const dueStatePart = 1 / 8;
 const tailStatePart = 1 / 4;
 const statePartMinBytes = 4 * 1024 * 1024;
@@ -44,7 +47,7 @@ export class LogCompactor {
   /** The last entry, and the log's size, when it was last compacted. */
   #lastIndex: number;
   #lastBytes = 0;
-  /** What the last snapshot file took: rewriting the same data for a few entries would be a waste. */
+  /** The size of the last snapshot. Rewriting that much data to drop a few entries would be a waste. */
   #snapshotBytes = 0;
   #pausedUntilMs: MonotonicMs = 0;
   #nextEarlyMs: MonotonicMs = 0;
@@ -62,7 +65,10 @@ export class LogCompactor {
     this.#isOverdue = lastIndex - this.#lastIndex >= this.#policy.entries || entryBytes >= maxBytes;
   }
 
-  /** Whether the member's last run ended before a compaction that was due, and this one has not finished it either. */
+  /**
+   * Whether the member's last run ended before a compaction that was due, and this run has not finished that compaction
+   * either.
+   */
   get isOverdue(): boolean {
     return this.#isOverdue;
   }
@@ -114,7 +120,7 @@ export class LogCompactor {
     const policy = this.#policy;
     const entries = store.appliedIndex - this.#lastIndex;
     const bytes = log.entryBytes - this.#lastBytes;
-    // A file costs as much as the state machine is large: it is written again when the log has grown by half of that.
+    // The cost of a snapshot file grows with its size, so write the next only when the log has grown by half that size.
     const isWorthIt = entries > 0 && bytes >= this.#snapshotBytes / 2;
     if (!isWorthIt) return false;
     if (entries >= policy.entries || bytes >= policy.bytes) return true;
@@ -154,7 +160,7 @@ export class LogCompactor {
   async #compact(durable: LogIndex, through: LogIndex): Promise<void> {
     const { core, persister, log, options, logger } = this.#driver;
     const snapshot = core.describeSnapshot(durable);
-    // The driver's own notice of this may still wait for a write to the log.
+    // The driver's own `applied` input may still be waiting for a write to the log.
     this.#driver.stepNow({ type: 'applied', index: durable });
     this.#driver.stepNow({ type: 'compact', snapshot, through });
     await persister.exclusive(async () => log.removeThrough(through, snapshot));

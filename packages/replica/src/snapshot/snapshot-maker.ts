@@ -8,11 +8,11 @@ export type MadeSnapshot = { readonly description: SnapshotDescription; readonly
 
 /** Wants to read a snapshot before it is complete. */
 export interface DraftReader {
-  /** Takes a file whose beginning is on the disk, and closes it later. If this throws, the snapshot is given up. */
+  /** Takes a file whose beginning is on the disk, and closes it later. If this throws, the snapshot is aborted. */
   drafted(draft: SnapshotDraft): void;
 }
 
-/** Writes snapshots of the own state machine to files, one at a time, while everything else goes on. */
+/** Writes snapshots of this member's state machine to files, one at a time, in the background. */
 export class SnapshotMaker {
   readonly #driver: SnapshotDriver;
   #making: Promise<MadeSnapshot> | null = null;
@@ -25,9 +25,9 @@ export class SnapshotMaker {
   }
 
   /**
-   * Makes a snapshot, or waits for the one that is being made. When it resolves the file is complete and durable.
-   * Rejects with a StorageError: then there is no file, and it may be tried again; or with `stopped`.
-   * `reader` gets the file meanwhile, unless that is complete after a write or two.
+   * Makes a snapshot, or waits for the snapshot in progress. Resolves when the file is complete and durable. Rejects
+   * with `stopped`, or with a StorageError, which leaves no file and may be retried. `reader` gets the file while it is
+   * being written, unless the file is complete after a write or two.
    */
   async make(reader: DraftReader | null): Promise<MadeSnapshot> {
     this.#reader ??= reader;
@@ -38,12 +38,12 @@ export class SnapshotMaker {
     return this.#making;
   }
 
-  /** Resolves when none is being made. */
+  /** Resolves when no snapshot is in progress. */
   async idle(): Promise<void> {
     await this.#making?.catch(() => undefined);
   }
 
-  /** Breaks off what is being made. */
+  /** Aborts the snapshot in progress. */
   async close(): Promise<void> {
     this.#closed = true;
     await this.idle();

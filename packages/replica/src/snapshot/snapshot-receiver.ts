@@ -15,20 +15,22 @@ export type ReceiverDriver = Pick<SnapshotDriver, 'clock' | 'logger' | 'callPeer
 
 /** Takes the snapshots that a receiver fetches. */
 export interface SnapshotDemand {
-  /** Whether a snapshot of this entry would bring the member anything. */
+  /** Whether the member still needs a snapshot of this entry. */
   isNeeded(index: number): boolean;
-  /** Takes a snapshot of which everything is here: verifies it, and installs it if it is still needed. */
+  /** Takes a fully received snapshot: verifies it, and installs it if it is still needed. */
   receive(incoming: IncomingSnapshot): Promise<void>;
 }
 
-/** A source with little space begins one draft after the other. That looks like progress, so they are counted. */
+/**
+ * A source that is short of disk space keeps starting new drafts. That looks like progress, so their number is limited.
+ */
 const draftsMax = 3;
 
 type Fetch = { readonly from: MemberId; readonly abort: AbortController; readonly done: Promise<void> };
 
 /**
- * Fetches snapshots from other members, one at a time. What has come stays on the disk: when a connection breaks
- * or the member is started again, the next attempt goes on where the last one ended, if it gets the same file.
+ * Fetches snapshots from other members, one at a time. Received bytes stay on the disk. After a broken connection or a
+ * restart, the next attempt resumes the transfer if it is offered the same file.
  */
 export class SnapshotReceiver {
   readonly #driver: ReceiverDriver;
@@ -144,7 +146,10 @@ export class SnapshotReceiver {
     }
   }
 
-  /** Asks for a draft until more of it is written, or it is complete. Rejects with a PeerCallError if it is given up. */
+  /**
+   * Polls a draft until it has grown or is complete. Rejects with a PeerCallError if the source has abandoned it, or if
+   * the progress timeout passes.
+   */
   async #awaitGrowth(
     from: MemberId,
     known: SnapshotOffer,
@@ -165,7 +170,7 @@ export class SnapshotReceiver {
     throw new PeerCallError('refused', message, { code: 'snapshot-gone', message });
   }
 
-  /** What is missing of the file, in order; several calls are on their way at a time. */
+  /** Yields the missing chunks of the file in order, with several calls in flight. */
   async *#pieces(
     from: MemberId,
     { digest, draft, sizeBytes }: SnapshotOffer,

@@ -24,11 +24,11 @@ export type SourceDriver = Pick<SnapshotDriver, 'clock' | 'logger' | 'nameOf'> &
   readonly log: { readonly firstIndex: number };
 };
 
-/** Makes the snapshots that a source gives away. */
+/** Makes the snapshots that a source serves. */
 export interface SnapshotSupply {
   /** Makes a new file of the state machine as it is now; refuses if that has not applied entry `index`. */
   make(index: number, reader?: DraftReader): Promise<MadeSnapshot>;
-  /** A file is not read any more. */
+  /** Called when the source has released a file. */
   released(): void;
 }
 
@@ -49,8 +49,8 @@ type ServedFile = {
 };
 
 /**
- * Gives snapshots to members that ask for them, piece by piece. A file is made when somebody needs one, shared
- * by all who can use it, and let go when nobody has asked for any of it for a while.
+ * Serves snapshots to other members, chunk by chunk. A file is made on demand, shared by all members that can use it,
+ * and released when no member has read it for a while.
  */
 export class SnapshotSource implements DraftReader {
   readonly #driver: SourceDriver;
@@ -67,7 +67,7 @@ export class SnapshotSource implements DraftReader {
     this.#supply = supply;
   }
 
-  /** The oldest entry with which a snapshot ends that somebody is fetching, or null. */
+  /** The lowest index among the snapshots that members are fetching, or null. */
   get oldestIndex(): number | null {
     let oldest: number | null = null;
     for (const { file, receivers } of this.#served.values()) {
@@ -85,8 +85,8 @@ export class SnapshotSource implements DraftReader {
   }
 
   /**
-   * Offers a snapshot of entry `index` or a later one, and keeps it for this member. May take as long as it takes
-   * to write one, unless the member `takesDraft`. Rejects with a PeerRefused `overloaded`, or with a StorageError.
+   * Offers a snapshot of entry `index` or a later one, and keeps it for this member. Without `takesDraft`, this may
+   * wait until a whole snapshot is written. Rejects with a PeerRefused `overloaded`, or with a StorageError.
    */
   async open(from: MemberId, index: number, takesDraft = false): Promise<SnapshotOffer> {
     for (;;) {
@@ -110,8 +110,9 @@ export class SnapshotSource implements DraftReader {
     const { random } = this.#driver.options;
     this.#serve(file, random.integer(2 ** 26) * 2 ** 26 + random.integer(2 ** 26));
     for (const resolve of this.#awaitingDraft.splice(0)) resolve();
-    // Such a file is never offered, and the next one would have to wait for its end. A compaction cannot be waiting
-    // for it too: compactions run one at a time, so none has passed a file that the current one needs.
+    // Abort a draft that the log no longer continues: it is never offered, and the next snapshot would have to wait for
+    // it. No compaction is waiting for this draft, because compactions run one at a time, so the log cannot be
+    // compacted past a snapshot that the running compaction needs.
     if (!this.#isContinued(file.header.description.index)) {
       throw new PeerRefused(
         'snapshot-gone',
@@ -150,7 +151,7 @@ export class SnapshotSource implements DraftReader {
     return bytes;
   }
 
-  /** The member has what it needs. A file that it was the last one to fetch goes at once. */
+  /** Called when the member has installed a snapshot. Releases its file at once if no other member is fetching it. */
   done(from: MemberId): void {
     for (const served of this.#served) {
       if (served.receivers.delete(from) && served.receivers.size === 0) {
@@ -159,7 +160,7 @@ export class SnapshotSource implements DraftReader {
     }
   }
 
-  /** Lets go of what nobody has asked for lately. Called now and then. */
+  /** Drops the receivers and releases the files that have been idle for too long. Called periodically. */
   expire(nowMs: MonotonicMs): void {
     const sinceMs = nowMs - this.#limits.leaseMs;
     for (const served of this.#served) {
@@ -217,7 +218,7 @@ export class SnapshotSource implements DraftReader {
     return this.#driver.options.snapshots.directory;
   }
 
-  /** Whether a member that has a snapshot of this entry could go on with the own log. */
+  /** Whether a member that has a snapshot of this entry could continue with this member's log. */
   #isContinued(index: number): boolean {
     return index + 1 >= this.#driver.log.firstIndex;
   }
@@ -239,7 +240,8 @@ export class SnapshotSource implements DraftReader {
     }
     served.lastAskedMs = nowMs;
     const progress = served.receivers.get(from)?.progress ?? new TransferProgress(clock, file, 0);
-    // The member may have given up while the file was made. It returns at the leader's next offer, and must not wait for a new one.
+    // The member may have given up while the file was made. It returns at the leader's next offer, and should not have
+    // to wait for a new file then.
     const { leaseMs, offerMs } = this.#limits;
     served.receivers.set(from, { progress, keptUntilMs: nowMs + Math.max(leaseMs, 2 * offerMs) });
     return { index, term, sizeBytes: file.sizeBytes, digest: file.digest, draft: served.draft };
@@ -265,8 +267,8 @@ export class SnapshotSource implements DraftReader {
   }
 
   /**
-   * Reads a file that is to be given away: whoever fetched a damaged one would find out, and ask again. It is read
-   * twice before it is called damaged: a read that went astray is no damage.
+   * Verifies a file before it is served, because a receiver would reject a damaged file and ask for it again. A file
+   * counts as damaged only after two failed reads, because one read may fail by chance.
    */
   async #damageOf(name: SnapshotName): Promise<StorageError | null> {
     return (await this.#damageSeenIn(name)) === null ? null : this.#damageSeenIn(name);
@@ -291,8 +293,9 @@ export class SnapshotSource implements DraftReader {
   }
 
   /**
-   * The damaged file goes last: until there is another one, it may be all that a crash would leave of the state
-   * machine. One of the same entry replaces it, and compacting the log removes it.
+   * Makes a new snapshot, and only then quarantines the damaged file, which until then may be all that a crash would
+   * leave of the state machine. The file may be gone by then: a new snapshot of the same entry overwrites it, and a log
+   * compaction removes it.
    */
   async #replace(damaged: SnapshotName, damage: StorageError): Promise<void> {
     const { logger } = this.#driver;
@@ -305,7 +308,7 @@ export class SnapshotSource implements DraftReader {
     logger.error({ aside }, `the damaged snapshot is kept as ${aside}`);
   }
 
-  /** Opens the newest file if it will do, or one that is made for the purpose. */
+  /** Opens the newest file if it is recent enough and intact. Otherwise makes a new snapshot. */
   async #openFile(index: number): Promise<void> {
     const directory = this.#directory;
     const latest = (await directory.list()).at(-1);
@@ -327,14 +330,14 @@ export class SnapshotSource implements DraftReader {
     this.#serve(file, undefined);
   }
 
-  /** Makes a file. Resolves to whether it is served already, since it was a draft. */
+  /** Makes a file. Resolves to true if the file is already being served, as a draft. */
   async #make(index: number): Promise<boolean> {
     const before = new Set(this.#served);
     try {
       await this.#supply.make(index, this);
       return !this.#served.isSubsetOf(before);
     } catch (error) {
-      // Its receivers have their answers, so nobody else would hear of the error.
+      // The `open` calls for a draft have returned already, so only this warning reports the error.
       for (const served of this.#served.difference(before)) {
         if (!this.#closed) this.#driver.logger.warn({ err: error }, `could not complete ${served.file.path}`);
         this.#letGo(served);

@@ -13,11 +13,11 @@ import { type SnapshotDemand, SnapshotReceiver } from './snapshot-receiver.ts';
 import { type Piece, SnapshotSource, type SnapshotSupply } from './snapshot-source.ts';
 
 /**
- * Everything about snapshots in one member (Raft, section 7): makes them, compacts the log by them, gives them to
- * followers that lag, and takes them from a leader.
+ * Everything about snapshots in one member (Raft, section 7): makes them, compacts the log, sends them to followers
+ * that lag, and installs those of a leader.
  *
- * Making, compacting and installing exclude each other: the state machine is replaced only when nothing else
- * is at work on it, and nothing else begins before that is done.
+ * Making, compacting and installing exclude each other: the state machine is replaced only when no snapshot or
+ * compaction is running, and neither begins during an installation.
  */
 export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, SnapshotDemand {
   readonly answers: PeerAnswers = {
@@ -36,7 +36,9 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
   readonly #source: SnapshotSource;
   readonly #receiver: SnapshotReceiver;
   readonly #offers: SnapshotOffers;
-  /** The followers that have just installed a snapshot: until when the log waits for each, and when it was last heard. */
+  /**
+   * The followers that have just installed a snapshot: until when the log waits for each, and when each was last heard.
+   */
   readonly #catchingUp = new Map<MemberId, { readonly untilMs: MonotonicMs; heardMs: MonotonicMs }>();
   #isInstalling = false;
   /** Set when the state machine is to be replaced although it lacks nothing. */
@@ -89,9 +91,9 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
   }
 
   /**
-   * Fetches a snapshot from a peer for the next life of this member, whose state machine is wrong. When it resolves
-   * with true the snapshot is durable, the only one, and the log goes on after it: then the member must stop, and start
-   * with an empty engine. Until then nothing is lost.
+   * Fetches a peer's snapshot for the next start of this member, whose state machine is corrupt. If the result is true,
+   * that snapshot is durable, no other snapshot is left, and the log continues after it. The member must then stop, and
+   * restart with an empty engine. Until then nothing is lost.
    */
   async fetchReplacement(from: MemberId): Promise<boolean> {
     const replacement = { isHere: false };
@@ -103,8 +105,8 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
   }
 
   /**
-   * Compacts the log before the member stops, if that is overdue, and returns null otherwise. Without this, the log of a
-   * program that always ends soon would grow without a limit.
+   * Compacts the log before the member stops, if that is overdue, and returns null otherwise. Without this, the log of
+   * a short-lived program would grow without a limit.
    */
   compactOverdue(): Promise<void> | null {
     if (!this.#compactor.isOverdue || this.#isInstalling) return null;
@@ -112,7 +114,10 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
     return this.#compactor.idle();
   }
 
-  /** A follower needs the entries behind its snapshot also after the transfer. Without them it would need the next snapshot at once. */
+  /**
+   * A follower needs the entries after its snapshot even when the transfer is over. Without them it would need another
+   * snapshot at once.
+   */
   get neededAfter(): number | null {
     const { core, log, clock, electionTimeoutMs } = this.#driver;
     let needed = this.#source.oldestIndex;
@@ -132,7 +137,7 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
     return this.#replacement !== null || index > this.#driver.core.commit;
   }
 
-  /** Ends everything. The persister must be closed before: what waits for it ends then. */
+  /** Stops all snapshot work. Close the persister first, which ends the work that is waiting for it. */
   async close(): Promise<void> {
     this.#closed = true;
     await Promise.all([
@@ -156,7 +161,7 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
     }
   }
 
-  /** An installation that is broken off is completed by the next start. */
+  /** The next start completes an interrupted installation. */
   #checkOpen(): void {
     if (this.#closed) {
       throw new ReplicaError('stopped', 'the member is stopping');
@@ -173,7 +178,7 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
       throw new PeerRefused('not-applied', 'this member has not applied what the snapshot must hold');
     }
     if (store.appliedIndex < core.snapshotIndex) {
-      // It came from another member when this one had lost its own, which was newer.
+      // The state machine was restored from a peer's snapshot, which is older than the snapshot that this member lost.
       throw new PeerRefused(
         'not-applied',
         'the state machine of this member was repaired, and is not up to date yet',
@@ -183,8 +188,8 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
   }
 
   /**
-   * Installs a snapshot of which everything has come. Each step is durable before the next begins, so that a
-   * start after a crash finds out where to go on (see `loadSnapshot`).
+   * Installs a fully received snapshot. Each step is durable before the next begins, so that a restart after a crash
+   * can resume the installation (see `loadSnapshot`).
    */
   async receive(incoming: IncomingSnapshot): Promise<void> {
     const driver = this.#driver;
@@ -218,7 +223,8 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
       if (!isReplacing) throw error;
       driver.fail(error);
     } finally {
-      // What was broken off is never over in this life, so that nothing removes the file that the next start needs.
+      // After an interrupted installation the flag stays set, so that nothing removes the file that the next start
+      // needs.
       this.#isInstalling = isReplacing || this.#replacement?.isHere === true;
       this.released();
     }
@@ -247,8 +253,9 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
   }
 
   /**
-   * Removes files that nothing needs any more. What an engine that is persistent holds it needs no file for, once
-   * an installation has ended with a sync; and one that begins meanwhile is of a later entry than this.
+   * Removes the snapshot files that are no longer needed. A persistent engine needs no file for what it has applied,
+   * because an installation ends with a sync. An installation that begins meanwhile is of a later entry, so its file
+   * stays.
    */
   released(): void {
     const { store, options, logger } = this.#driver;

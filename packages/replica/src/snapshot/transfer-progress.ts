@@ -7,7 +7,7 @@ type Extent = Pick<SnapshotOffer, 'sizeBytes' | 'digest'>;
 /** The shortest time between two reports. */
 const reportIntervalMs = 5_000;
 
-/** Reports the progress of a transfer for the log. */
+/** Reports the progress of a transfer for log messages. */
 export class TransferProgress {
   readonly #clock: Clock;
   #file: Extent;
