@@ -3,25 +3,31 @@ import type { Clock } from './ports.ts';
 /** The state of a queue when a request entered it. */
 export type QueueTicket = { readonly workedMs: number; readonly served: number };
 
-/** A pause in the service counts for this long at most, or for as long as requests wait anyway. The rest is a stall. */
+/**
+ * A gap between two served requests counts as work up to this long, or up to the sampled wait if that is longer. The
+ * rest is a stall.
+ */
 const pauseMaxMs = 250;
 /** A shorter wait, or one in which fewer requests were served, shows the latency of the service and not its rate. */
 const sampleMinMs = 100;
 const sampleMinServed = 8;
-/** An overload is over when nothing was refused for so long. Clients that go from member to member return sooner. */
+/** An overload is over when nothing was refused for so long. Clients that try other members come back sooner. */
 const calmMs = 10_000;
 
 /**
  * Decides whether a request enters a queue. A queue that takes more than it serves, and serves the oldest first, soon
- * works only for requests whose deadline passes meanwhile. This one keeps its rate, and refuses the rest at once.
+ * works only for requests whose deadline passes meanwhile. Load shedding keeps the throughput, and refuses the excess
+ * at once.
  *
- * The expected wait is the number of requests ahead, times the time for each while the last one waited. Stalls do not
- * count, so an election refuses nothing. The queue is in one of two states:
+ * The expected wait is the number of requests ahead, times the service time per request during the last sampled wait. A
+ * request's budget is the time left until its deadline. Stalls do not count, so an election refuses nothing. The queue
+ * is in one of two states:
  *
- * - *Normal*: it refuses a request only if that would miss its deadline, and others have already waited for a quarter of
- *   its time. So a burst is served if it can be. A refusal or a timeout begins an overload.
- * - *Overloaded*: it keeps the wait at a third of the time that was too short. That leaves room for errors of the estimate,
- *   and for retries and calls of several steps. A request with more than twice that time is treated as normal.
+ * - *Normal*: it refuses a request only if the request would miss its deadline, and others have already waited for a
+ *   quarter of its budget. So a burst is served if it can be. A refusal or a timeout begins an overload.
+ * - *Overloaded*: it keeps the wait at a third of the budget that was too short. That leaves room for errors of the
+ *   estimate, and for retries and calls of several steps. A request with more than twice that budget is treated as
+ *   normal.
  */
 export class LoadShedder {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
@@ -33,11 +39,14 @@ export class LoadShedder {
   /** The working time that the last request has waited, and how many were served in it. */
   #sampleMs = 0;
   #sampleServed = 0;
-  /** The last request that found the queue empty, and the wait of such a request. No refusal makes a wait shorter. */
+  /**
+   * The last request that found the queue empty, and when it entered. The wait of such a request is the base latency,
+   * which no load shedding can reduce.
+   */
   #first: QueueTicket | null = null;
   #firstMs = 0;
   #latencyMs = 0;
-  /** The longest time of a request that was too short for its wait, in this overload. */
+  /** The longest budget that was too short for the wait, in this overload. */
   #tooShortMs = 0;
   #refusedMs = -Infinity;
 
@@ -50,7 +59,7 @@ export class LoadShedder {
     return this.#size;
   }
 
-  /** The time of the requests that this overload is about. Null if there is no overload. */
+  /** The longest budget that was too short in the current overload. Null if there is no overload. */
   get tooShortMs(): number | null {
     const isOverloaded = this.#tooShortMs > 0 && this.#clock.monotonicMs() - this.#refusedMs <= calmMs;
     return isOverloaded ? this.#tooShortMs : null;
@@ -65,7 +74,8 @@ export class LoadShedder {
     if (nowMs - this.#refusedMs > calmMs) this.#tooShortMs = 0;
     if (this.#tooShortMs > 0 && leftMs <= 2 * this.#tooShortMs) {
       const waitMaxMs = Math.min(Math.max(this.#tooShortMs / 3, 2 * this.#latencyMs), leftMs * 0.75);
-      // A few requests may all be served at once. To refuse them for an estimate would keep the queue short, and the estimate wrong.
+      // A few requests may all be served in one batch. Refusing them on an estimate would keep the queue short, and so
+      // keep the estimate wrong.
       const isShort = ahead < 2 * sampleMinServed && this.#sampleMs <= waitMaxMs;
       if (waitMs <= waitMaxMs || isShort) return false;
     } else {
@@ -112,7 +122,7 @@ export class LoadShedder {
   /** Called when a request leaves without its result. */
   drop(ticket: QueueTicket): void {
     this.#size -= 1;
-    // If all requests miss their deadlines, only they can show it.
+    // If all requests miss their deadlines, only the dropped requests can show how long the wait is.
     if (this.#workedMs - ticket.workedMs >= this.#sampleMs) this.#sample(ticket);
   }
 

@@ -101,8 +101,8 @@ export class MemberData {
   }
 
   /**
-   * Closes everything, even if closing one part fails. `failure` is the error that stopped the member, or null. If the
-   * state machine caused it, it is quarantined, and the next start rebuilds it.
+   * Closes everything, even if closing one part fails. `failure` is the error that stopped the member, or null. A state
+   * machine that caused the failure is quarantined, and the next start rebuilds it.
    */
   async close(failure: unknown): Promise<void> {
     await using closing = new CleanupStack();
@@ -140,8 +140,8 @@ export function isStateDamage(error: unknown): error is EngineError | ReplicaErr
 }
 
 /**
- * Nothing in the directory may be open. Snapshots stay: a member with wrong records has removed its own already, and
- * the remaining one is from another member.
+ * Quarantines the state machine, whose files must be closed. Snapshots stay: a member with wrong records has removed
+ * its own snapshots already, and the remaining snapshot is from another member.
  */
 async function setAsideState(
   error: EngineError | ReplicaError,

@@ -6,12 +6,13 @@ import { carryAdvice, type Wording } from '@quorate/protocol/internal';
  * - `no-leader`: no leader was known until the deadline. A write was not proposed, so it has no effect.
  * - `unknown-outcome`: a write was proposed, but its leader was lost or the deadline passed before it was seen to
  *   commit. It may take effect, now or later.
- * - `timed-out`: a read was not confirmed before the deadline.
+ * - `timed-out`: a read was not finished before the deadline, or a leadership transfer did not succeed.
  * - `overloaded`: too many requests are waiting. A write has no effect.
  * - `request-too-large`: the command exceeds the limit. It has no effect.
  * - `cancelled`: the caller cancelled the request. A write may take effect.
  * - `stopped`: the member is stopping. A write that was proposed is answered `unknown-outcome` instead.
- * - `disk-hung`: the member's disk does not answer, and other members are well. The same holds for writes.
+ * - `disk-hung`: the member's disk does not answer, and other members are healthy. Writes are answered as for
+ *   `stopped`.
  * - `not-leader`: only the leader can handle the request.
  * - `bad-transferee`: leadership cannot go to that member.
  * - `corrupt`: this member's data differs from that of the others. It serves no data until it is repaired.
@@ -26,7 +27,8 @@ import { carryAdvice, type Wording } from '@quorate/protocol/internal';
  * - `learner`: a learner does not serve this request.
  * - `removed`: the member was removed from its cluster and must not run.
  * - `data-lost`: the member has run before, and its data is gone. It must not run with the same id.
- * - `other-history`: the member's peers have its cluster id and the data of another timeline. Its own data is unchanged.
+ * - `other-history`: the member's peers have its cluster id and the data of another timeline. Its own data is
+ *   unchanged.
  * - `inconsistent-data`: log and state machine do not belong together. The member cannot start.
  */
 export const replicaErrorCodes = [

@@ -72,9 +72,9 @@ export class Replica {
   readonly clusterVersion: ClusterVersion;
   /** Whether the disk hangs, and why the member has handed over leadership. */
   readonly health: HealthReport;
-  /** When revisions were the latest. */
+  /** The periods in which each revision was the latest. */
   readonly revisionTimes: Pick<RevisionTimes, 'spans'>;
-  /** What explains the alarm NOSPACE. */
+  /** The key prefixes that take the most space, which explain the alarm NOSPACE. */
   readonly largestPrefixes: Pick<LargestPrefixes, 'read'>;
   readonly #driver: Driver;
   readonly #timeline: OwnTimeline;
@@ -178,7 +178,7 @@ export class Replica {
     driver.add(this.#membership);
     driver.add(wallClock);
     driver.add(expiryClock);
-    // The next two ask it about the leases that it has seen applied.
+    // `LeaseService` and `ExpiryGate` query `ownership`, so it must see each applied batch before they do.
     if (ownership !== null) driver.add(ownership);
     driver.add(this.leases);
     driver.add(new ExpiryGate(driver, expiryClock, ownership));
@@ -276,7 +276,7 @@ export class Replica {
     return this.#driver.callPeer(peer, request, call);
   }
 
-  /** Sets what answers peers that ask for this member's report. Until then they get none. */
+  /** Sets the source of the reports that peers ask for. Until then their requests are refused. */
   reportFrom(source: ReportSource): void {
     this.#reports.source = source;
   }
@@ -286,7 +286,7 @@ export class Replica {
     return this.#driver.nameOf(id);
   }
 
-  /** Every response needs it, so it must not cost much. */
+  /** Every response needs the status, so this must be cheap. */
   status(): ReplicaStatus {
     const { core, options, store } = this.#driver;
     const { firstIndex, lastIndex } = core.state.log;
@@ -306,7 +306,10 @@ export class Replica {
     };
   }
 
-  /** The clusters whose place this one has taken, as far as they are known. Null unless it was restored or recovered. */
+  /**
+   * The ids of the clusters that this cluster has replaced, as far as they are known. Null unless it was restored or
+   * recovered.
+   */
   get restoredFrom(): readonly bigint[] | null {
     return sourcesOf(this.#driver.options.data?.directory.identity);
   }

@@ -4,10 +4,10 @@ import { type FileSystem, WriteAheadLog } from '@quorate/storage';
 
 /** The segments are small, because few writes are pending at a time. */
 const segmentMaxBytes = 1024 * 1024;
-/** When the entries at the start that are not needed any more have so many bytes, they are removed. */
+/** The unneeded prefix of the log is removed when it reaches this size. */
 const removalMinBytes = 512 * 1024;
 
-/** The term of all entries: nobody votes about this log. */
+/** The term of all entries: this log is local and has no elections. */
 const term = toTerm(1);
 const nobody: Configuration = {
   voters: [],
@@ -111,7 +111,7 @@ export class DurabilityLog {
   /** Writes all groups, and removes what is not needed, until there is nothing to do. Never rejects. */
   async #writeAll(): Promise<void> {
     for (;;) {
-      // After a failure the log refuses everything, so the next group gets the error.
+      // After a failure the log refuses everything, so the next group's append reports the error.
       if (this.#unneeded.bytes >= removalMinBytes) await this.#removeUnneeded().catch(() => undefined);
       const group = this.#next;
       this.#next = null;

@@ -16,7 +16,7 @@ import { LogCollection } from './log-collection.ts';
 import { NilextMode } from './nilext-mode.ts';
 import { compareOperations, recoverOperations } from './recover-operations.ts';
 
-/** A leader orders the writes that it holds after this time, or when there are so many. */
+/** A leader orders the writes that it holds after this delay, or when it holds this many. */
 const orderingDelayMs = 5;
 const orderingMinWrites = 1_024;
 /** A write that is held for so long was not ordered by the leader, so its holder proposes it. */
@@ -36,9 +36,12 @@ export type Recording = {
   readonly term: Term;
   /** Whether this member is the leader of the term. */
   readonly leads: boolean;
-  /** The sequences of the writes that are durable here. The others must be sent to the leader as ordinary writes. */
+  /**
+   * The sequence numbers of the writes that are durable here. The other writes must be sent to the leader as ordinary
+   * writes.
+   */
   readonly acknowledged: readonly number[];
-  /** Whether some of the others may be here, too, and take effect. */
+  /** Whether some unacknowledged writes may be durable here too, and may take effect. */
   readonly mayHaveOthers: boolean;
 };
 
@@ -72,7 +75,10 @@ export class FastWrites implements Feature {
   /** Null if the member takes no writes, and has none from earlier. */
   readonly #log: DurabilityLog | null;
   readonly #held = new HeldWrites();
-  /** What this leader must apply before it knows whether to recover. Null once it knows, and if it does not lead. */
+  /**
+   * The index that this leader must apply before it knows whether to recover. Null once it knows, and if this member
+   * does not lead.
+   */
   #decidingIndex: number | null = null;
   /** The logs that this leader collects. Null if it does not lead, or has nothing to recover. */
   #collection: LogCollection | null = null;
@@ -86,7 +92,7 @@ export class FastWrites implements Feature {
   /** The last appended entry that changes users, roles or permissions. 0 if there was none since the start. */
   #authChangeIndex = 0;
   readonly #waitingReads = new Set<WaitingRead>();
-  /** The reads of other members that wait, with what they wait for. */
+  /** The forwarded reads that are waiting, with the writes that each waits for. */
   readonly #forwardedReads = new Map<Input, Settlement>();
   #nextStaleCheckMs = 0;
 
@@ -112,9 +118,10 @@ export class FastWrites implements Feature {
   }
 
   /**
-   * Makes writes durable on this member. `voters` are those that the client counts on. Acknowledges nothing if they have
-   * changed, if this member does not know yet what happened before the current term, if another write on the key may be
-   * newer, or if the store would refuse the write. Rejects with `stopped`, or with a StorageError.
+   * Makes writes durable on this member. `voters` are the voters from which the client computes its quorum.
+   * Acknowledges nothing if the voters have changed, if this member does not know yet what happened before the current
+   * term, if another write on the key may be newer, or if the store would refuse the write. Rejects with `stopped`, or
+   * with a StorageError.
    */
   async record(voters: readonly MemberId[], writes: readonly DurableWrite[]): Promise<Recording> {
     const { core, store } = this.#driver;
@@ -151,14 +158,14 @@ export class FastWrites implements Feature {
       });
     }
     await Promise.all(durable);
-    // After a vote in a later term, the new leader may have this log already.
+    // After a vote in a later term, the new leader may have collected this durability log without these writes.
     if (core.term !== term || !this.#isNormal) return { ...nothing, term: core.term, mayHaveOthers: true };
     return { term, leads: core.role === 'leader', acknowledged, mayHaveOthers: false };
   }
 
   /**
-   * Resolves when the writes on these keys that were complete before this call are applied. Null if there are none. Only
-   * the leader must wait: it is the leader that answers for the others.
+   * Resolves when the writes on these keys that were complete before this call are applied. Null if there are none.
+   * Only the leader must wait: the reads of followers go through the leader.
    */
   settles(keys: ReadKeys, call: Call): Promise<void> | null {
     if (this.#log === null || this.#driver.core.role !== 'leader') return null;
@@ -252,18 +259,18 @@ export class FastWrites implements Feature {
   get #isNormal(): boolean {
     const { core } = this.#driver;
     if (core.role === 'leader') return this.#isRecovered;
-    // A leader's second entry has the writes that it recovered.
+    // A leader's second entry holds the recovered writes, so a follower needs two entries of the current term.
     const { lastIndex } = core.status();
     const before = (lastIndex - 1) as LogIndex;
     return core.leader !== null && core.termAt(lastIndex) === core.term && core.termAt(before) === core.term;
   }
 
-  /** The most bytes of writes in one proposal of old writes. It leaves room, because `sizeOf` is not exact. */
+  /** The most bytes of writes in one proposal of stale writes. It leaves room, because `sizeOf` is not exact. */
   get #proposalMaxBytes(): number {
     return this.#driver.options.limits.requestMaxBytes / 2;
   }
 
-  /** Whether these are all voters, this member among them, and no change of them is under way. */
+  /** Whether `voters` are exactly the current voters, this member among them, and no membership change is under way. */
   #areVoters(voters: readonly MemberId[]): boolean {
     const [current, ...later] = this.#driver.core.configurations;
     if (current === undefined || later.length > 0) return false;
@@ -285,7 +292,7 @@ export class FastWrites implements Feature {
     if (key === null || session === undefined || !this.#isAllowed(write, bytes)) return false;
     if (!store.sessions.hasRoomFor(session, stepMaxMs)) return false;
     if (bytes > this.#proposalMaxBytes) return false;
-    // An acknowledged write cannot wait for space any more. As an ordinary write, it can.
+    // An acknowledged write can no longer wait for space. Refuse it, so that it can wait as an ordinary write.
     const operation = write.write?.operation;
     if (operation !== undefined && this.#driver.isHeld(operation, this.#held.bytes + bytes)) return false;
     return this.#held.accepts(key, write.timestamp, bytes, clock.wallMs() * 1000);
@@ -355,7 +362,7 @@ export class FastWrites implements Feature {
   #recover(collection: LogCollection): void {
     const { voters } = this.#driver.core.status().configuration;
     if (!collection.isOf(voters)) {
-      // A change of members that an earlier leader began has ended.
+      // A membership change that an earlier leader began has completed, so collect from the new voters.
       collection.stop();
       this.#collection = new LogCollection(this.#driver, voters);
       return;
@@ -379,7 +386,7 @@ export class FastWrites implements Feature {
     this.#unordered = own.filter(({ stamp }) => !identities.has(`${stamp.session}/${stamp.sequence}`));
   }
 
-  /** Appends the writes that are not in the log yet. Returns false if the log takes none now. */
+  /** Appends the writes that are not in the log yet. Returns false if the log accepts no proposal now. */
   #order(): boolean {
     const writes = this.#unordered;
     if (writes.length === 0) return true;
@@ -410,7 +417,7 @@ export class FastWrites implements Feature {
     });
   }
 
-  /** Whether everything is applied that was complete when this read of another member arrived. */
+  /** Whether all writes that were complete when this forwarded read arrived are applied. */
   #hasSettled(read: Input): boolean {
     const known = this.#forwardedReads.get(read);
     if (known !== undefined) {
@@ -443,7 +450,7 @@ export class FastWrites implements Feature {
       .map(({ write }) => write);
   }
 
-  /** Proposes writes that no leader has ordered, because their clients did not reach it. */
+  /** Proposes writes that no leader has ordered, because their clients did not reach the leader. */
   #proposeStale(nowMs: number): void {
     const stale = [...this.#held.all()].filter(({ sinceMs }) => nowMs - sinceMs >= staleMs);
     if (stale.length === 0) return;
@@ -461,8 +468,8 @@ export class FastWrites implements Feature {
   }
 
   /**
-   * Whether a write is known to be applied or refused. A session that is unknown proves nothing, because this member may
-   * not have applied its beginning yet.
+   * Whether a write is known to be applied or refused. An unknown client session proves nothing, because this member
+   * may not have applied the entry that opens it yet.
    */
   #isSettled({ write }: DurableWrite): boolean {
     const { session = 0n, sequence = 0 } = write?.session ?? {};

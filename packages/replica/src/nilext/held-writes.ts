@@ -9,7 +9,7 @@ const writesMax = 8_192;
 const bytesMax = 4 * 1024 * 1024;
 /** A larger write gains little by a saved round trip. */
 const writeMaxBytes = 256 * 1024;
-/** What a write takes beside its key, its value and the name of its user. */
+/** The size of a write apart from its key, its value and its user name. */
 const overheadBytes = 64;
 
 /** A write that this member has in its durability log, and that is not applied yet. */
@@ -50,7 +50,9 @@ export class HeldWrites {
     return this.#writes.get(identityOf(stamp));
   }
 
-  /** Whether there is room for a write, and it is newer than all others on its key. `nowUs` is the member's clock. */
+  /**
+   * Whether there is room for a write, and it is newer than all held writes on its key. `nowUs` is the member's clock.
+   */
   accepts(key: Key, timestamp: number, bytes: number, nowUs: number): boolean {
     const hasRoom =
       bytes <= writeMaxBytes && this.#writes.size < writesMax && this.#bytes + bytes <= bytesMax;
@@ -126,7 +128,7 @@ export function sizeOf({ write }: DurableWrite): number {
   return dataBytes + 3 * (write?.author?.user.length ?? 0) + overheadBytes;
 }
 
-/** The first writes that have at most `maxBytes` together, and at least one. */
+/** The longest prefix of `writes` that fits into `maxBytes`, but at least one write. */
 export function firstOf(writes: readonly DurableWrite[], maxBytes: number): readonly DurableWrite[] {
   let bytes = 0;
   const end = writes.findIndex((write, position) => {

@@ -14,7 +14,7 @@ export type CollectionDriver = Pick<
   readonly options: Pick<Driver['options'], 'tickMs'>;
 };
 
-/** Collects the durability logs of the other voters for a new leader, until a majority of the voters is complete. */
+/** Collects the durability logs of the other voters for a new leader, until it has the whole logs of a majority. */
 export class LogCollection {
   readonly term: Term;
   readonly #driver: CollectionDriver;
@@ -31,7 +31,7 @@ export class LogCollection {
     this.#pauses = new Pauses(driver.clock);
     const peers = voters.filter((voter) => voter !== driver.memberId);
     const majority = Math.floor(voters.length / 2) + 1;
-    // The leader's own log counts, unless it is being removed.
+    // The leader's own log counts, unless the leader is no longer a voter.
     this.#needed = majority - (voters.length - peers.length);
     this.#asking = Promise.all(peers.map(async (peer) => this.#ask(peer))).then(
       () => undefined,
@@ -53,7 +53,7 @@ export class LogCollection {
     this.#pauses.stop();
   }
 
-  /** Resolves when nobody is asked any more. Call `stop` first. */
+  /** Resolves when all calls to peers have ended. Call `stop` first. */
   async close(): Promise<void> {
     await this.#asking;
   }
@@ -84,7 +84,7 @@ export class LogCollection {
   }
 }
 
-/** The position after a write, or that of the first write. */
+/** The position after `last`, or the start of the log if there is no such write. */
 function positionAfter(last: DurableWrite | undefined): LogPosition {
   const { session = 0n, sequence = 0 } = last?.write?.session ?? {};
   return { afterTimestamp: last?.timestamp ?? 0, afterSession: session, afterSequence: sequence };

@@ -2,8 +2,8 @@ import { encodeCommand, maySwitchNilext, thisMember } from '@quorate/kv';
 import type { Driver } from '../driver/driver.ts';
 
 /**
- * Whether the cluster takes nilext writes. From the cluster version 3 on the log says so, and each leader makes it follow
- * its own option. docs/internals/nilext.md, "Why a change of the mode is safe", has the argument.
+ * Whether the cluster takes nilext writes. From the cluster version 3 on the mode is in the log, and each leader
+ * switches it to match its own option. docs/internals/nilext.md, "Why a change of the mode is safe", has the argument.
  */
 export class NilextMode {
   /** Whether this member has the option. */
@@ -23,8 +23,8 @@ export class NilextMode {
   }
 
   /**
-   * The index that must be applied before `isOn` is the mode at the end of the log: that of the last entry that may change
-   * it. An entry that is not in memory counts as one.
+   * The index that must be applied before `isOn` is the mode at the end of the log: that of the last entry that may
+   * change the mode. An entry that is not in memory is assumed to change it.
    */
   decidingIndex(): number {
     const { core, store } = this.#driver;

@@ -6,9 +6,9 @@ import type { ReplicaOptions } from '../options/replica-options.ts';
 import { DurabilityLog } from './durability-log.ts';
 
 /**
- * Opens the durability log of a member that has the option `nilext`, or had it before. Returns null for any other. Below
- * the cluster version 3, leaders without the option recover nothing. Then it rejects with `not-empty` if the option is gone
- * and the log has writes that the cluster has not ordered yet.
+ * Opens the durability log of a member that has the option `nilext`, or had it before. Returns null for other members.
+ * Below the cluster version 3, leaders without the option recover nothing. So at those versions this rejects with
+ * `not-empty` if the option is gone and the log has writes that the cluster has not ordered yet.
  */
 export async function openDurabilityLog(
   options: Pick<ReplicaOptions, 'data' | 'fileSystem' | 'random' | 'nilext'>,

@@ -13,8 +13,8 @@ type PendingKey = {
  * member refuses a write that is not newer than every pending one on its key; the client then sends it to the leader.
  *
  * That makes the order of the timestamps safe at a change of leaders. If a write is complete, a fast quorum has it.
- * While it is pending they refuse all older ones, so too few members accept an older write for `recoverOperations` to
- * take it.
+ * While it is pending, those members refuse all older writes on its key, so too few members accept an older write for
+ * `recoverOperations` to take it.
  *
  * All operations take constant time. The memory is bounded by the number of pending writes.
  */
@@ -42,7 +42,7 @@ export class PendingKeys {
     return pending === undefined || timestamp > pending.newest;
   }
 
-  /** Notes a write that is pending now. After a restart these are all that the durability log has, in any order. */
+  /** Notes a write that is pending now. After a restart, all writes of the durability log are added, in any order. */
   add(key: Key, timestamp: number): void {
     const pending = this.#keys.get(key);
     if (pending === undefined) {

@@ -19,8 +19,8 @@ export function fastQuorum(voters: number): number {
 }
 
 /**
- * The number of durability logs that have every complete write, if the logs of `collected` voters are known: all but
- * those of the voters that did not acknowledge it. At least a majority must be collected.
+ * The least number of the `collected` durability logs in which a complete write appears: all but those of the voters
+ * that did not acknowledge it. At least a majority must be collected.
  */
 export function recoveryThreshold(collected: number, voters: number): number {
   const missing = voters - fastQuorum(voters);

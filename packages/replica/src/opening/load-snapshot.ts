@@ -17,8 +17,8 @@ export type LoadSnapshotParts = {
 };
 
 /**
- * Brings the state machine and the log up to the newest snapshot file before the member starts. An engine without files
- * gets its content this way. For other engines it completes an installation that a crash interrupted:
+ * Brings the state machine and the log up to the newest snapshot file before the member starts. An in-memory engine
+ * gets its content this way. For a persistent engine, this completes an installation that a crash interrupted:
  *
  * - If the file is complete and the state machine is older, empty or partly replaced, it installs the snapshot.
  * - If the state machine is replaced but the log is not, it empties the log, which then continues after the snapshot.

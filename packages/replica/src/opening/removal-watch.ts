@@ -25,7 +25,7 @@ export class RemovalWatch {
     this.#peers = peers;
   }
 
-  /** Ask only between the turns of two peers: at the beginning of a turn, its connection may still be opening. */
+  /** Read this only between two fetch attempts. Early in an attempt, the peer's connection may still be opening. */
   get isRemoved(): boolean {
     const judges = this.#peers.filter((id) => this.#dismissing.has(id) || !this.#unreachable.has(id));
     return judges.filter((id) => this.#dismissing.has(id)).length * 2 > judges.length;

@@ -101,7 +101,7 @@ async function withoutRestoredEntry(logged: LoggedState, options: RestoreOptions
   await store.sync();
   await log.removeThrough(index, snapshot);
   const firstIndex = toLogIndex(2);
-  // No later entry has the term 1, because the first election is for a higher one.
+  // No later entry has the term 1, because the first election is for a higher term.
   const termRuns = logged.termRuns.filter((run) => run.firstIndex >= firstIndex);
   const entries = logged.entries.filter((entry) => entry.index >= firstIndex);
   return { ...logged, snapshot, configurations, firstIndex, termRuns, entries };

@@ -14,7 +14,7 @@ import { type ReceiverDriver, type SnapshotDemand, SnapshotReceiver } from '../s
 export type RestoreStateOptions = Omit<LoadSnapshotParts, 'directory'> &
   Pick<ReplicaOptions, 'memberId' | 'joinedAt' | 'snapshots' | 'connect' | 'starting'>;
 
-/** After this time without progress in milliseconds, the next peer is asked. Then the pause between peers. */
+/** The time without progress after which the next peer is asked, and the pause between peers, in milliseconds. */
 const patienceMs = 2_000;
 const pauseMs = 500;
 
@@ -141,7 +141,7 @@ class Fetching implements SnapshotDemand {
     this.#isReceived = true;
   }
 
-  /** Asks one peer, the next one each turn. Returns whether the snapshot is complete. */
+  /** Asks one peer, chosen round-robin by `attempt`. Returns whether the snapshot is complete. */
   async tryPeer(attempt: number): Promise<boolean> {
     const peer = this.#peers[attempt % this.#peers.length];
     if (peer !== undefined) this.#receiver.fetch(peer.id, this.#index);

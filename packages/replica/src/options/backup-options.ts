@@ -1,13 +1,16 @@
 import type { Bucket, Sealer } from '@quorate/backup/internal';
 import type { Logger } from '../ports.ts';
 
-/** Continuous backup. Give all members the same: the leader uploads, and the others keep what they need to take over. */
+/**
+ * Continuous backup. Give all members the same options: the leader uploads, and the followers keep what they need to
+ * take over.
+ */
 export type BackupOptions = {
   readonly bucket: Bucket;
   readonly sealer: Sealer;
-  /** Every moment of this last period can be restored, in milliseconds. The newest state is kept whatever its age. */
+  /** The retention period in milliseconds: every moment in it can be restored. The newest state is always kept. */
   readonly retentionMs: number;
-  /** Default: the member's. */
+  /** Default: the member's logger. */
   readonly logger?: Logger;
   /** Default: `defaultBackupLimits`. */
   readonly limits?: Partial<BackupLimits>;
@@ -15,21 +18,27 @@ export type BackupOptions = {
   readonly historyObserver?: HistoryObserver;
 };
 
-/** Learns that the backup gets a history which it did not have. */
+/** Is notified when the backup gets its first chain of a timeline. */
 export interface HistoryObserver {
-  /** The leader begins the first chain of its history, which is named by `startMs`. Never rejects. */
+  /** Called when the leader begins the first chain of its timeline. `startMs` is in the chain's name. Never rejects. */
   beginsHistory(startMs: number): Promise<void>;
 }
 
-/** The rhythm of a continuous backup, and the most that it may cost. */
+/** The intervals of a continuous backup, and the limits of its cost. */
 export type BackupLimits = {
-  /** The time between two uploads of changes, in milliseconds. A longer one also makes listings and retention rarer. */
+  /**
+   * The time between two uploads of changes, in milliseconds. A longer interval also makes listings and retention
+   * rarer.
+   */
   readonly segmentEveryMs: number;
   /** A segment ends at the first mark after so many bytes of entries. */
   readonly segmentMaxBytes: number;
   /** The precision of the times in a segment. */
   readonly markEveryMs: number;
-  /** A snapshot follows so many segments, or segments of this stored size if that exceeds the last snapshot's. */
+  /**
+   * A snapshot is due after this many segments, or when their stored size reaches both `snapshotAfterBytes` and the
+   * size of the last snapshot.
+   */
   readonly snapshotAfterSegments: number;
   readonly snapshotAfterBytes: number;
   /** The most log that a member keeps for the bucket. Beyond it, the chain is given up. */
@@ -40,12 +49,12 @@ export type BackupLimits = {
   readonly tidyEveryMs: number;
   /** An upload without progress for so long is aborted. Its retries get up to 32 times as long. */
   readonly stallMs: number;
-  /** The same for a snapshot and for retention, which are in no hurry. */
+  /** Like `stallMs`, for snapshot uploads and retention, which are not urgent. */
   readonly snapshotStallMs: number;
   /** The longest pause before a retry. */
   readonly retryMaxMs: number;
   readonly snapshotRetryMaxMs: number;
-  /** How long a stopping leader tries to upload its rest. */
+  /** How long a stopping leader tries to upload its remaining entries. */
   readonly stopMaxMs: number;
 };
 
@@ -70,13 +79,17 @@ export type BackupStatus = {
   /** The URL of the bucket, without secrets. */
   readonly url: string;
   /**
-   * - `standby`: this member does not lead. Its age is 0 until it has missed a write in the bucket for three looks, as when the leader has another URL or none.
+   * - `standby`: this member does not lead. `ageMs` is 0 until the bucket has lacked a write for three times
+   *   `lookEveryMs`, as when the leader has another backup URL or none.
    * - `starting`: it looks for a chain to continue, or uploads the first snapshot of a new one.
    * - `shipping`: it uploads the changes, if there are any.
    * - `failing`: its last attempt has failed, and it retries. `error` says why.
    */
   readonly state: 'standby' | 'starting' | 'shipping' | 'failing';
-  /** The age of the oldest write that cannot be restored from the bucket yet, in milliseconds. 0 if there is none. What `segmentEveryMs` has above its default is not counted. */
+  /**
+   * The age of the oldest write that cannot be restored from the bucket yet, in milliseconds. 0 if there is none. If
+   * `segmentEveryMs` is above its default, the difference is not counted.
+   */
   readonly ageMs: number;
   /** The newest revision that this leader knows to be restorable, or null. */
   readonly revision: number | null;

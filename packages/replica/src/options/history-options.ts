@@ -6,8 +6,8 @@ export type AutoCompactionPolicy =
   | { readonly mode: 'revision'; readonly revisions: number };
 
 /**
- * What applies if the owner has chosen nothing, in a cluster that was bootstrapped with it: the last `retentionMs` milliseconds
- * stay, and at least the newest `minVersions` replaced versions.
+ * The policy if the operator has set none, in a cluster that was bootstrapped with this default: the last `retentionMs`
+ * milliseconds stay, and at least the newest `minVersions` replaced versions.
  */
 export type DefaultRetention = {
   readonly mode: 'default';

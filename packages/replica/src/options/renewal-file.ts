@@ -3,13 +3,17 @@ export type MachineTime = {
   readonly wallMs: number;
   /** Since the boot, with suspensions. */
   readonly uptimeMs: number;
-  /** Since the boot, without suspensions, as an owner times its lease. Null if the runtime has no such clock. */
+  /**
+   * Since the boot, without suspensions, like the clock by which an owner times its lease. Null if the runtime has no
+   * such clock.
+   */
   readonly awakeMs: number | null;
 };
 
 /**
- * The file in which a member records the renewals of ownership leases, with what it must know about its machine to use them.
- * A write is not flushed, but the end of the process does not lose it. `write` and `empty` throw the error of the disk.
+ * The file in which a member records the renewals of ownership leases, with what it must know about its machine to use
+ * them. A write is not flushed, but it survives a crash of the process. `write` and `empty` throw the error of the
+ * disk.
  */
 export interface RenewalFile {
   readonly path: string;
@@ -25,5 +29,5 @@ export interface RenewalFile {
   close(): void;
 }
 
-/** Gets the directory of the state machine. Resolves to null if the member has no renewal file. */
+/** `directory` is the state machine's directory. Resolves to null if the member has no renewal file. */
 export type OpenRenewalFile = (directory: string) => Promise<RenewalFile | null>;

@@ -30,11 +30,11 @@ export type ReplicaOptions = {
   /** Milliseconds between ticks. */
   readonly tickMs: number;
   readonly log: WriteAheadLog;
-  /** The mode `nilext` needs it, and `data`. */
+  /** Required, together with `data`, for the mode `nilext` and for a continuous backup. */
   readonly fileSystem?: FileSystem;
   /**
-   * Whether the member takes one-round-trip writes, and turns them on or off when it leads. Below the cluster version 3 it
-   * must be the same for all members. Default false.
+   * Whether the member takes one-round-trip writes, and turns them on or off when it leads. Below the cluster version 3
+   * this option must be the same for all members. Default false.
    */
   readonly nilext?: boolean;
   /**
@@ -43,12 +43,13 @@ export type ReplicaOptions = {
    */
   readonly founding: Configuration | null;
   /**
-   * For a member that has joined a cluster: the log index of a configuration that contains it. A later one without it
-   * means that it was removed. The log may be empty, and the member then waits for a leader.
+   * For a member that has joined a cluster: the log index of a configuration that contains it. A later configuration
+   * without the member means that the member was removed. The log may be empty, and the member then waits for a leader.
    */
   readonly joinedAt?: LogIndex;
   /**
-   * The other members in that configuration, to which the member connects until its log has a later one. Default: none.
+   * The other members in that configuration, to which the member connects until its log has a later configuration.
+   * Default: none.
    */
   readonly joinedPeers?: readonly Peer[];
   readonly store: Store;
@@ -76,7 +77,7 @@ export type ReplicaOptions = {
   readonly observer?: CoreObserver;
 };
 
-/** When leadership moves although the leader runs. */
+/** When leadership moves away from a leader that is still running. */
 export type HealthOptions = {
   /** The shortest silence after which followers replace their leader, in milliseconds. Default: the election timeout. */
   readonly silenceMinMs?: number;
@@ -97,7 +98,7 @@ export type ReplicaLimits = {
   readonly applyLagMaxEntries: number;
   /** The space that the state machine may use, in bytes. Beyond it, the alarm NOSPACE is raised. Default 2 GiB. */
   readonly spaceQuotaBytes: number;
-  /** Whether the member compacts the oldest history before that fills the quota. Default true. */
+  /** Whether the member compacts the oldest history before history fills the quota. Default true. */
   readonly compactsAtQuota?: boolean;
   /** With `compactsAtQuota`, the most replaced versions in the index, which is in memory. Default: no limit. */
   readonly historyMaxVersions?: number;

@@ -11,7 +11,7 @@ export type CompactionPolicy = {
    */
   readonly tailEntries: number;
   readonly tailBytes: number;
-  /** Whether both sizes shrink with a small state machine, whose snapshot is cheap. Default false. */
+  /** Whether `bytes` and `tailBytes` shrink with a small state machine, whose snapshot is cheap. Default false. */
   readonly followsState?: boolean;
 };
 
@@ -27,7 +27,7 @@ export type TransferLimits = {
   readonly patienceMs: number;
   /** The time for which a source keeps a file that no member reads. */
   readonly leaseMs: number;
-  /** The most open files of a source, and the most members that read them. */
+  /** The most open files of a source, and the most members that read one file. */
   readonly filesMax: number;
   readonly receiversMax: number;
   /** The time after which a leader retries an offer that the follower does not use. */

@@ -7,7 +7,7 @@ import type { Configuration, MemberId } from '@quorate/raft';
  *   up, so that it never counts in a majority before it can contribute (dissertation, section 4.2.1).
  * - `remove`: removes a voter or learner. A leader transfers leadership first.
  * - `update-peer-urls`: changes the URLs of a member.
- * - `promote`: makes a learner that has caught up a voter.
+ * - `promote`: turns a learner that has caught up into a voter.
  */
 export type MembershipChange =
   | {
@@ -29,7 +29,7 @@ export type MembershipOutcome = {
 };
 
 export type MembershipLimits = {
-  /** The most learners, without those that will become voters. etcd's default is 1. */
+  /** The most learners, not counting those that will become voters. etcd's default is 1. */
   readonly learnersMax: number;
   /**
    * The most voters, including learners that will become voters. More than nine make writes slower and hardly safer.

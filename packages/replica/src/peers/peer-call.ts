@@ -13,7 +13,8 @@ import type { MembershipChange, MembershipOutcome } from './membership-change.ts
  *   ends before.
  * - `digest`: asks for the checksum of the records at these positions, if the store is compacted at this revision.
  * - `change-membership`: asks the leader for a change. Any other member refuses with `not-leader`, without effect.
- * - `transfer-leadership`: asks the leader to hand leadership over to a voter. Any other member refuses with `not-leader`.
+ * - `transfer-leadership`: asks the leader to hand leadership over to a voter. Any other member refuses with
+ *   `not-leader`.
  * - `condition`: asks how well the peer could lead.
  * - `raise-version`: asks the leader to raise the cluster version. Any other member refuses with `not-leader`.
  * - `renew-lease`: asks the leader to renew a lease. Can be retried without harm.
@@ -21,7 +22,7 @@ import type { MembershipChange, MembershipOutcome } from './membership-change.ts
  * - `lease-times`: the same for several leases. See `LeaseQuestion`.
  * - `durability-log`: a new leader asks for the writes that are durable and are not in the log yet, from a position
  *   on. A member that is not in this term refuses with `not-applied`.
- * - `report`: asks what the peer says about itself, with so many of its latest samples.
+ * - `report`: asks for the peer's state, with its latest `samples` samples.
  */
 export type PeerRequest =
   | { readonly type: 'ping' }
@@ -38,9 +39,12 @@ export type PeerRequest =
       readonly firstPosition: number;
       readonly lastPosition: number;
       readonly compactedRevision: number;
-      /** Members of earlier releases do not: see `SliceChecksum`. */
+      /** Whether the caller understands `tailCrc`. Members of earlier releases do not: see `SliceChecksum`. */
       readonly knowsTail: boolean;
-      /** The caller had these records at this log index. A peer that has applied it answers even if it has fewer. */
+      /**
+       * The caller had these records at this log index. A peer that has applied that index answers even if it has fewer
+       * records.
+       */
       readonly appliedIndex?: number | undefined;
     }
   | { readonly type: 'change-membership'; readonly changes: readonly MembershipChange[] }
@@ -58,7 +62,7 @@ export type Condition = {
   /** By how many milliseconds its disk or its event loop has delayed requests lately. */
   readonly delayMs: number;
   readonly priority: number;
-  /** It has just started or handed over, or its data is in doubt. */
+  /** Whether it declines to lead, because it has just started or handed over, or its data is in doubt. */
   readonly declines: boolean;
 };
 
@@ -70,7 +74,7 @@ export type SliceChecksum = {
   readonly tailCrc?: number | undefined;
 };
 
-/** How far a store is. The other numbers follow from `appliedIndex` on every member, and never fall. */
+/** The progress of a store. The other numbers follow from `appliedIndex` on every member, and never fall. */
 export type StoreCounters = {
   readonly appliedIndex: number;
   readonly revision: number;
@@ -78,13 +82,13 @@ export type StoreCounters = {
   readonly nextPosition: number;
 };
 
-/** Asks for the remaining times of these leases, and of so many of those that end soonest. */
+/** Asks for the remaining times of these leases, and of the `soonest` leases that end first. */
 export type LeaseQuestion = { readonly ids: readonly bigint[]; readonly soonest: number };
 
 /** The remaining time of a lease in milliseconds. 0 if it has expired and will end soon. */
 export type LeaseTime = { readonly id: bigint; readonly remainingMs: number };
 
-/** Comes after some writes in the order of timestamp, client session and sequence, and before all others. */
+/** A cursor for paging through a durability log, which is sorted by timestamp, client session and sequence number. */
 export type LogPosition = {
   readonly afterTimestamp: number;
   readonly afterSession: bigint;
@@ -120,7 +124,7 @@ export type PeerResponse =
   | { readonly type: 'renew-lease'; readonly ttlSeconds: number }
   /** Null if there is no such lease. 0 if it has expired and will end soon. */
   | { readonly type: 'lease-remaining'; readonly remainingMs: number | null }
-  /** The one that ends first comes first. Leases that do not exist are missing. */
+  /** Sorted by remaining time, shortest first. Leases that do not exist are missing. */
   | { readonly type: 'lease-times'; readonly times: readonly LeaseTime[] }
   | {
       readonly type: 'durability-log';
@@ -155,7 +159,7 @@ export type PeerAnswer =
 
 /**
  * Why a call has no response. After `lost`, `timed-out` and `cancelled` the peer may have executed the request, or may
- * still do so. After the others it has not.
+ * still do so. After the other codes it has not.
  *
  * - `not-connected`: there is no connection to the peer. The request was not sent.
  * - `unreachable`: a deprecated name of `not-connected`, which only transports of other programs use.

@@ -197,7 +197,6 @@ const explanations: Readonly<Record<Exclude<CallSending, 'sent'>, string>> = {
   'too-large': 'the request is too large for a call between members',
 };
 
-/** Makes an answer that refuses a call. */
 export function refuse(code: string, message: string): PeerAnswer {
   return { ok: false, refusal: { code, message } };
 }

@@ -7,9 +7,9 @@ export interface PeerTransport {
   /**
    * Sets the peers. Closes the connections to all other members, with their timers.
    *
-   * `committed` is the last configuration that is known to be committed, or null. An unknown caller is refused, and
-   * learns its index. If the caller knows a later one, it may have been added since. If the peers confirm that, it is
-   * accepted until this member has that configuration, too.
+   * `committed` is the last configuration that is known to be committed, or null. An unknown caller is refused, and is
+   * told that configuration's index. A caller that knows a later configuration may have been added since. If the peers
+   * confirm that, the caller is accepted until this member has that configuration, too.
    */
   setPeers(peers: readonly Peer[], committed: LoggedConfiguration | null): void;
   /**

@@ -21,8 +21,9 @@ const diskWaitMaxMs = 60_000;
 type Wake = () => void;
 
 /**
- * Schedules reads in turns, so that a long read does not delay other work. In each iteration, one long read does one step,
- * and the callers alternate. New reads have their own time in each iteration, so that a short one never waits for long ones.
+ * Schedules reads in turns, so that a long read does not delay other work. In each iteration, one long read does one
+ * step, and the callers alternate. New reads have their own time in each iteration, so that a short read never waits
+ * for long reads.
  */
 export class ReadTurns {
   readonly #clock: Clock;

@@ -1,12 +1,12 @@
 /**
- * The number of items of one owner that alternate. The others wait until one of these has ended. Otherwise none would
- * end for a long time.
+ * How many items of one owner take turns. Its other items wait until one of these has ended. If all took turns, none
+ * would end for a long time.
  */
 const sideBySideMax = 4;
 
 /** A queue of items with several owners. The owners alternate, and each owner's oldest item comes first. */
 export class Rotation<Item> {
-  /** The next owner is the first. Each owner has at least one item. */
+  /** The first key is the owner whose turn is next. Each owner has at least one item. */
   readonly #items = new Map<object, Item[]>();
   #size = 0;
 
@@ -14,7 +14,7 @@ export class Rotation<Item> {
     return this.#size;
   }
 
-  /** How many items at most are taken before one that this owner adds now. */
+  /** An upper bound on the items that are taken before an item that this owner adds now. */
   aheadOf(owner: object): number {
     return Math.min(this.#size, ((this.#items.get(owner)?.length ?? 0) + 1) * this.#items.size);
   }

@@ -2,13 +2,13 @@ import type { MemberState } from '@quorate/protocol';
 import type { Feature, PeerAnswers } from '../driver/feature.ts';
 import { ReplicaError } from '../replica-error.ts';
 
-/** Knows what a member says about itself. */
+/** Provides the state that a member reports to its peers. */
 export interface ReportSource {
-  /** Returns the state with so many of the latest samples. Never rejects. */
+  /** Returns the state with the latest `samples` samples. Never rejects. */
   state(samples: number): Promise<MemberState>;
 }
 
-/** Answers peers that ask what this member says about itself. */
+/** Answers peers that ask for this member's state. */
 export class Reports implements Feature {
   /** Null until the host of the member has set it. */
   source: ReportSource | null = null;

@@ -18,7 +18,7 @@ export type BackedUpOptions = Partial<
   readonly identity?: ReplicaClusterOptions['identity'];
   readonly limits?: Partial<BackupLimits>;
   readonly replicaLimits?: ReplicaClusterOptions['limits'];
-  /** What differs for a member. Null: it has no backup. */
+  /** Overrides the backup options of one member. Null gives the member no backup. */
   readonly differs?: (member: number) => Partial<BackupOptions> | null;
 };
 
@@ -33,7 +33,9 @@ const limits: Partial<BackupLimits> = {
   stopMaxMs: 50,
 };
 
-/** A cluster with a continuous backup whose periods are short, and whose log keeps no tail of its own accord. */
+/**
+ * A cluster with a continuous backup whose periods are short, and whose log keeps only the tail that the backup needs.
+ */
 export class BackedUpCluster extends ReplicaCluster {
   readonly bucket: MemoryBucket;
 
@@ -106,7 +108,7 @@ export class BackedUpCluster extends ReplicaCluster {
     });
   }
 
-  /** The revision that each chain restores, which must verify. `keys` are those of the chains. */
+  /** The revision that each chain restores, which must verify. `keys` are the chains' encryption keys. */
   async restored(keys: readonly number[] = []): Promise<number[]> {
     const revisions: number[] = [];
     for (const [at, chain] of (await this.chains()).entries()) {

@@ -4,7 +4,7 @@ import type { ReplicaCluster } from './replica-cluster.ts';
 
 type Change = NonNullable<AuthChange['change']>;
 
-/** Logins that no new password has made old. */
+/** Logins with an auth revision so high that no password change invalidates them. */
 export const root = { user: 'root', revision: 1_000_000 };
 export const ada = { user: 'ada', revision: 1_000_000 };
 

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import type { Clock, Timer } from '../ports.ts';
 
-/** Where the clocks begin: apart from each other and from 0, because neither origin means anything to a member. */
+/** The origins differ from each other and from 0, because a member must not rely on either. */
 const monotonicOriginMs = 5_000_000;
 const wallOriginMs = 1_767_225_600_000;
 
-/** How far `until` advances between two looks at the condition. */
+/** How far `until` advances between two checks of the condition. */
 const stepMs = 10;
 
-/** Far more than anything in a test takes. */
+/** The most rounds that `settling` waits. No test needs nearly as many. */
 const pausesMax = 20_000;
 
 /** A clock that stands still until a test moves it. Members of one cluster share one. */
@@ -17,7 +17,7 @@ export class ManualClock implements Clock {
   readonly #timers = new Set<{ readonly dueMs: number; readonly callback: () => void }>();
   #deferred = 0;
 
-  /** How far tests have moved it. */
+  /** How far tests have moved the clock. */
   get elapsedMs(): number {
     return this.#elapsedMs;
   }
@@ -49,7 +49,7 @@ export class ManualClock implements Clock {
     return this.#timers.size;
   }
 
-  /** Moves on by `ms`, from timer to timer, and lets everything happen that follows from each. */
+  /** Advances by `ms`, from timer to timer, and lets the work that each timer starts settle. */
   async advance(ms: number): Promise<void> {
     const endMs = this.#elapsedMs + ms;
     await this.settle();
@@ -69,7 +69,10 @@ export class ManualClock implements Clock {
     this.#elapsedMs += ms;
   }
 
-  /** Moves on by `ms` in one step, and fires the timers that are then due. Those that they set wait for the next move. */
+  /**
+   * Moves on by `ms` in one step, and fires the timers that are then due. Timers that their callbacks set wait for the
+   * next move.
+   */
   jump(ms: number): void {
     this.block(ms);
     for (const timer of [...this.#timers].filter(({ dueMs }) => dueMs <= this.#elapsedMs)) {
@@ -104,7 +107,7 @@ export class ManualClock implements Clock {
     );
   }
 
-  /** Waits for something that takes no time but pauses to let others work. Rejects when nothing comes of it. */
+  /** Awaits work that yields to the event loop but needs no timer. Rejects if the work does not finish that way. */
   async settling<Result>(work: Promise<Result>): Promise<Result> {
     const state = watch(work);
     for (let pauses = 0; !state.isOver; pauses += 1) {
@@ -114,7 +117,7 @@ export class ManualClock implements Clock {
     return work;
   }
 
-  /** Waits until what is deferred has run, and what that defers. */
+  /** Waits until all deferred callbacks have run, including those that they defer. */
   async settle(): Promise<void> {
     do {
       // Twice: the simulated disk answers through chains of promises.

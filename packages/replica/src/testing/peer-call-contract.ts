@@ -20,7 +20,7 @@ export type TransportsUnderTest = {
   readonly nowMs: () => number;
   /** Lets that much time pass for the caller. */
   readonly pass: (ms: number) => Promise<void>;
-  /** What the peer answers from now on. */
+  /** Sets the peer's request handler. */
   readonly answerWith: (answer: (request: PeerRequest) => Promise<PeerResponse>) => void;
   /** Lets things happen until the condition holds. */
   readonly until: (condition: () => boolean) => Promise<void>;
@@ -31,7 +31,7 @@ export type TransportsUnderTest = {
 
 export const pong: PeerResponse = { type: 'ping', wallMs: 1_000, version: '1.2.3' };
 
-/** What calls over every `PeerTransport` must do. */
+/** The contract tests for calls, which every `PeerTransport` must pass. */
 export function testPeerCalls(name: string, setUp: () => Promise<TransportsUnderTest>): void {
   describe(`calls over ${name}`, () => {
     let world: TransportsUnderTest;
@@ -48,7 +48,7 @@ export function testPeerCalls(name: string, setUp: () => Promise<TransportsUnder
       await world.until(() => outcome.settled);
       return outcome;
     };
-    /** The peer takes calls and never answers; resolves when it has taken `count`. */
+    /** Makes the peer accept calls and never answer. The returned function waits until `count` calls have arrived. */
     const takenWithoutAnswer = (): ((count: number) => Promise<void>) => {
       let taken = 0;
       world.answerWith(async () => {

@@ -2,7 +2,7 @@ import { BackupError, type Bucket, readCatalog, type Sealer } from '@quorate/bac
 import { BackupReader, type BackupSource, type ChainFilter } from '@quorate/backup/internal/reader';
 import { MemoryEngine } from '@quorate/kv';
 
-/** Only puts one byte for the key before the content, so it needs no thread and no randomness. */
+/** A sealer that only prefixes the content with one byte for the key, so it needs no thread and no randomness. */
 export function plainSealer(key = 0): Sealer {
   return {
     async *seal(_name, content) {

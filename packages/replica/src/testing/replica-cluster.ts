@@ -42,7 +42,7 @@ export type ReplicaClusterOptions = {
   readonly replication?: ReplicationPresetName;
   readonly raft?: Partial<RaftOptions>;
   readonly limits?: Partial<ReplicaLimits>;
-  /** More about initial members, as their data directories say it. */
+  /** Additional identity fields for the data directories of the initial members. */
   readonly identity?: Partial<Pick<Identity, 'unpublished' | 'clusterId' | 'origin'>>;
   /** Default 0: never. */
   readonly corruptionCheckIntervalMs?: number;
@@ -56,7 +56,7 @@ export type ReplicaClusterOptions = {
   readonly retention?: RetentionPolicy;
   /** How far the clock of a member is ahead at the moment. */
   readonly clockAheadMs?: (member: number) => number;
-  /** How much of that has passed while the hosts were suspended. */
+  /** How much of `clockAheadMs` is time in which the hosts were suspended. */
   readonly suspendedMs?: () => number;
   /** Called at each start. Default: none. */
   readonly renewalFile?: (member: number, clock: Clock) => RenewalFile | null;
@@ -77,7 +77,7 @@ export class ReplicaCluster implements AsyncDisposable {
   readonly #cores = new Map<MemberId, RaftCore>();
   readonly #mailboxes = new Map<MemberId, Mailbox>();
   readonly #cut = new Set<MemberId>();
-  /** Members that hear others, and have no connection to send over yet. */
+  /** Members that can receive, but have no outbound connection yet. */
   readonly unconnected = new Set<MemberId>();
   readonly #joined = new Map<
     MemberId,
@@ -85,7 +85,7 @@ export class ReplicaCluster implements AsyncDisposable {
   >();
   /** What members asked each other, in order. */
   readonly asked: { readonly from: MemberId; readonly request: PeerRequest }[] = [];
-  /** Called whenever a member asks, before it is known whether that arrives. */
+  /** Called whenever a member sends a request, whether or not the request arrives. */
   onAsked: () => void = () => undefined;
   /** For how long each message travels from now on. */
   delayMs = 0;
@@ -183,7 +183,7 @@ export class ReplicaCluster implements AsyncDisposable {
     return replica;
   }
 
-  /** What decides in a running member: to look at. */
+  /** The Raft core of a running member, for inspection. */
   coreOf(id: MemberId): RaftCore {
     const core = this.#cores.get(id);
     if (core === undefined) {
@@ -192,7 +192,7 @@ export class ReplicaCluster implements AsyncDisposable {
     return core;
   }
 
-  /** What a running member is told by its transport: for a test that speaks as a peer. */
+  /** The transport event handlers of a running member, for a test that acts as a peer. */
   eventsOf(id: MemberId): PeerEvents {
     const mailbox = this.#mailboxes.get(id);
     if (mailbox === undefined) {
@@ -233,7 +233,7 @@ export class ReplicaCluster implements AsyncDisposable {
     this.#cut.delete(id);
   }
 
-  /** The member's process ends in good order. */
+  /** Stops the member cleanly. */
   async stop(id: MemberId): Promise<void> {
     const replica = this.#replicas.get(id);
     this.#replicas.delete(id);
@@ -297,7 +297,7 @@ export class ReplicaCluster implements AsyncDisposable {
         const before = own.peers;
         own.peers = new Set(peers.map((peer) => peer.id));
         own.asOf = committed?.index ?? noIndex;
-        // It greets its peers, and whoever it hangs up on calls again.
+        // As in a real transport, the member connects to its peers, and each dropped peer reconnects.
         for (const peer of own.peers) {
           this.#carry(id, peer, () => undefined);
         }
@@ -335,7 +335,7 @@ export class ReplicaCluster implements AsyncDisposable {
     this.#travelling.add(timer);
   }
 
-  /** Hands something over in a later iteration, unless it is lost. */
+  /** Delivers a message or a call in a later iteration, unless it is lost. */
   #carry(from: MemberId, to: MemberId, deliver: (mailbox: Mailbox) => void): void {
     this.#travel(() => {
       const mailbox = this.#mailboxes.get(to);
@@ -352,11 +352,11 @@ export class ReplicaCluster implements AsyncDisposable {
   }
 }
 
-/** Where a running member hears from its peers. */
+/** The receiving end of a running member's transport. */
 type Mailbox = {
   readonly events: PeerEvents;
   readonly calls: PeerCalls;
-  /** Whom it talks to, and the configuration that says so. */
+  /** The member's peers, and the index of its last committed configuration. */
   peers: ReadonlySet<MemberId>;
   asOf: LogIndex;
 };

@@ -9,7 +9,10 @@ export { holdMaxMs };
 /** Beyond these limits a transaction gets no turn. They also bound the time for comparing footprints. */
 export const queuedMax = 1_024;
 const queuedMaxBytes = 512 * 1024;
-/** A transaction is slow beside one whose run is so many times shorter. Its cooldown lasts so many times its turn. */
+/**
+ * A transaction is slow compared with another whose run is this many times shorter. The cooldown after a slow turn
+ * lasts this many times as long as the turn.
+ */
 const slowRatio = 4;
 /** A shorter run is never slow, because round trips differ by that much. */
 const slowMinMs = 25;
@@ -77,7 +80,7 @@ export class TransactionTurns implements Feature {
     return this.#queue.has(id);
   }
 
-  /** Whether it is in the queue after a failed commit of its own. */
+  /** Whether the transaction is queued because its own commit failed, and not by a reservation. */
   hasFailed(id: number): boolean {
     return this.#queue.get(id)?.reservedBy === null;
   }
@@ -86,7 +89,10 @@ export class TransactionTurns implements Feature {
     return (this.#queue.get(id)?.earlier ?? 0) > 0;
   }
 
-  /** Resolves when the transaction has its turn or is not in the queue, and when the call ends. A later call ends an earlier one. */
+  /**
+   * Resolves when the transaction has its turn or is not in the queue, or when the call ends. A second wait for the
+   * same transaction ends the first.
+   */
   async wait(id: number, { deadlineMs, signal }: Call): Promise<void> {
     const queued = this.#queue.get(id);
     if (queued === undefined || queued.earlier === 0 || signal?.aborted === true) return;
@@ -111,10 +117,11 @@ export class TransactionTurns implements Feature {
       const queued = this.#queue.get(id);
       const isFirstCommit = queued?.reservedBy !== null;
       if (queued !== undefined && isFirstCommit) {
-        // The place was reserved with the time of another function. A slow one must not escape its cooldown.
+        // The reservation has the hold time of the client's previous function. Replace it, so that a slow function
+        // cannot escape its cooldown.
         queued.holdMs = holdMs;
         queued.reservedBy = null;
-        // Nor may it pass a cooldown for its second run, so a failure enters the queue like any other.
+        // Nor may its second run bypass a cooldown, so after a failure it enters the queue like any other transaction.
         if (hasFailed) this.#leave(id);
       }
       if (isFirstCommit && this.#cooldowns.size > 0) this.#noteUse(new Footprint(txn), holdMs);
@@ -200,7 +207,7 @@ export class TransactionTurns implements Feature {
     later.clear();
   }
 
-  /** Its times come from the log and not from this member's clock, so that all members decide alike. */
+  /** A cooldown's times come from the log and not from this member's clock, so that all members decide alike. */
   #coolDownAfter({ footprint, holdMs, runs, later }: Queued): void {
     const runMs = runMsOf(holdMs);
     if (runMs < slowMinMs || !later.values().some((next) => runMsOf(next.holdMs) < runMs / slowRatio)) return;
@@ -232,7 +239,7 @@ export class TransactionTurns implements Feature {
       if (cooldown.isUsed && periods > 1) return this.#continue(cooldown, periodMs, periods - 1);
       cooldown.slowMs = Infinity;
       for (const parked of cooldown.later) this.#lineUp(parked);
-      // Quick commits yield from now on. Those on their way would still spoil a slow run that began at once.
+      // Quick commits yield from now on. Those already in flight would still spoil a slow run that began at once.
       cooldown.timer = this.#clock.setTimer(periodMs / slowRatio ** 2, () => {
         this.#cooldowns.delete(cooldown);
         this.#bytes -= cooldown.footprint.bytes;

@@ -58,9 +58,9 @@ export class ClusterVersion implements Feature {
   }
 
   /**
-   * Has the leader raise the version to the highest that all members understand, even if some hold it back. Resolves with
-   * the version when this member has it. Can be retried. Rejects with `cannot-raise-version`, whose message names the
-   * members in the way, or with another ReplicaError.
+   * Has the leader raise the version to the highest that all members understand, even if some members hold it back.
+   * Resolves with the version when this member has applied the raise. Can be retried. Rejects with
+   * `cannot-raise-version`, whose message names the members in the way, or with another ReplicaError.
    */
   async raise(call: Call): Promise<number> {
     const { store } = this.#driver;
@@ -77,9 +77,8 @@ export class ClusterVersion implements Feature {
   }
 
   /**
-   * Has the leader raise the version if the cluster is new, and give a restored or recovered one its history id. Call it
-   * before this member publishes itself, which ends that.
-   * Rejects with a ReplicaError.
+   * Has the leader raise the version if the cluster is new, and give a restored or recovered cluster its history id.
+   * Call it before this member publishes itself, after which the cluster is no longer new. Rejects with a ReplicaError.
    */
   async raiseIfNew(call: Call): Promise<void> {
     const mayBeNew = !this.#raiser.isDone && this.#driver.store.memberAttributes().size === 0;
@@ -90,7 +89,10 @@ export class ClusterVersion implements Feature {
     return versionOfCommand(body, call) <= this.current ? null : this.#catchUp(body, call);
   }
 
-  /** A member that is added after the raise was not asked for its version. It is refused only once the raise is applied. */
+  /**
+   * Delays membership changes while a raise may be under way. A member added behind the raise was not asked for its
+   * version, and a release that is too old is refused only once the raise is applied.
+   */
   delays(input: Input): boolean {
     return input.type === 'propose-configuration' && this.#raiser.mayBeUnderway;
   }
@@ -126,7 +128,7 @@ export class ClusterVersion implements Feature {
     await this.#driver.linearize(call, () => []);
     const needed = versionOfCommand(body, call);
     if (needed <= this.current) return;
-    // A cluster that cannot have client sessions does not have this one.
+    // A cluster of version 1 has no client sessions, so the caller's session does not exist.
     if (call.session !== undefined && this.current === 1) throw new StoreError('session-expired');
     throw new ReplicaError(
       'cluster-version-too-low',

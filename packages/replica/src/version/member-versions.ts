@@ -30,8 +30,8 @@ export function pingAnswer({ clock, options }: Driver): Ping {
 }
 
 /**
- * Asks every member that the log may still be sent to, learners too. Announcements are never kept, because a member may
- * have gone back to an earlier release, which would not take its announcement back. Waits for at most an election timeout.
+ * Asks every member that the log may still be sent to, learners too. Announcements are never cached, because a member
+ * may have been downgraded to a release that would not retract its announcement. Waits for at most an election timeout.
  * Rejects with a ReplicaError if this member stops.
  */
 export async function askMemberVersions(driver: Driver, call: Call): Promise<readonly MemberVersion[]> {

@@ -10,19 +10,22 @@ import { ReplicaError } from '../replica-error.ts';
 import { askMemberVersions, type MemberVersion } from './member-versions.ts';
 
 /**
- * Why the leader looks at the version.
+ * Why the leader checks whether to raise the version.
  *
  * - `request`: somebody asks for the raise. That overrides members that hold the version back.
- * - `new-cluster`: a cluster in which no member has published itself has never served, so it needs no way back. Initial members that
- *   do not answer do not count: if they come later and are too old, they are refused.
- * - `time`: the leader looks by itself, and raises the version if nothing has stood against it for the delay.
+ * - `new-cluster`: a cluster in which no member has published itself has never served, so it needs no way to downgrade.
+ *   Initial members that do not answer do not count: if they come later and are too old, they are refused.
+ * - `time`: the leader checks periodically, and raises the version if nothing has blocked the raise for `delayMs`.
  */
 export type RaiseReason = 'request' | 'new-cluster' | 'time';
 
-/** The alarm STALE. If it needs a raise, the leader does not wait for the delay, in which the cluster would serve stale data. */
+/**
+ * The alarm STALE. If the alarm needs a higher version, the leader skips the delay, during which the cluster would
+ * serve stale data.
+ */
 export type AwaitedRaise = { readonly awaitsRaise: boolean };
 
-/** The longest time between two looks of a leader whose release understands a higher version, in milliseconds. */
+/** The longest time between two checks by a leader whose release understands a higher version, in milliseconds. */
 const checkIntervalMaxMs = 10_000;
 
 /** The leader's part: it raises the cluster version when every member understands a higher one, and gives the timeline its id. */
@@ -30,7 +33,7 @@ export class VersionRaiser {
   readonly #driver: Driver;
   readonly #policy: VersionPolicy;
   readonly #alarm: AwaitedRaise;
-  /** Since when this leader has seen nothing that stands against a raise. */
+  /** Since when this leader has seen nothing that blocks a raise. */
   #possibleSince: { readonly term: Term; readonly ms: MonotonicMs } | null = null;
   #nextCheckMs: MonotonicMs;
   /** The last raise that this member has appended, so that members which ask together share it. */
@@ -100,7 +103,8 @@ export class VersionRaiser {
     }
     const version = Math.min(...members.map(({ announced }) => announced?.versionMax ?? 1));
     if (reason === 'time' && !this.#alarm.awaitsRaise && !this.#hasWaited(term, version)) return;
-    // A restored or migrated cluster is new too, but it has a history that its owner may count on.
+    // A restored or migrated cluster is new too, but it has a history that its operator may rely on, so it gets no
+    // default retention.
     const isBootstrapped =
       reason === 'new-cluster' && store.revision === 1 && version >= versionOfKind.markTimes;
     await this.#append(version, term, isBootstrapped, call);
