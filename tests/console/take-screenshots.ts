@@ -13,7 +13,7 @@ import { ConsoleBrowser } from './harness/console-browser.ts';
 import { DailyLife } from './harness/daily-life.ts';
 
 /** The greatest height of a picture, in pixels. The page Cluster then ends below its first row of plots. */
-const heightMax = 928;
+const heightMax = 841;
 
 const [seconds = '150', directory = join(import.meta.dirname, '../../docs/images')] = process.argv.slice(2);
 if (noBrowser !== false) throw new Error(noBrowser);

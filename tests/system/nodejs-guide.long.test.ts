@@ -225,7 +225,9 @@ test('workers of node:cluster share one store, and one takes over when the host 
   const { guide, webUrl } = await setUp(context, 'docs/guides/embedded-deployment.md');
   await writeFile('web.mjs', withLongTimeout(guide.block('member.failed')));
   await writeFile('primary.mjs', primaryProgram);
-  const output = await guide.succeeds(`DATA_DIR="$PWD/data" node --conditions=quorate-source primary.mjs ${webUrl}`);
+  const output = await guide.succeeds(
+    `DATA_DIR="$PWD/data" node --conditions=quorate-source primary.mjs ${webUrl}`,
+  );
   assert.equal(output, '1\n2\nexit 0\n3\n4\nexit 0\n');
 });
 

@@ -34,7 +34,8 @@ test('pm2 reload replaces all workers of a shared store, and each request counts
   const [exported = '', start = '', reload = '', read = ''] = commands.split('\n');
   // The daemon is this test's own. The last two variables keep PM2 from asking its makers for a newer version.
   const variables = `PATH="$PWD/node_modules/.bin:$PATH" PM2_HOME="$PWD/pm2" PM2_DISCRETE_MODE=1 PM2_DISABLE_VERSION_CHECK=1`;
-  const run = async (command: string): Promise<string> => guide.succeeds(`export ${variables}\n${exported.replace('~', '"$PWD"')}\n${command}`);
+  const run = async (command: string): Promise<string> =>
+    guide.succeeds(`export ${variables}\n${exported.replace('~', '"$PWD"')}\n${command}`);
   const workers = async (): Promise<Worker[]> => JSON.parse(await run('pm2 jlist')) as Worker[];
   await using daemon = new AsyncDisposableStack();
   daemon.defer(async () => void (await run('pm2 kill')));
