@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -107,6 +107,25 @@ describe('root leaves nothing of its own', { skip: process.geteuid?.() !== 0 && 
       confirm: async () => true,
     });
     assert.deepEqual([...found, ...ofRoot(root)], []);
+  });
+
+  test('as a host that may change owners, but not the mode of what others own', async (context) => {
+    // As in a container that has dropped all other capabilities.
+    const limited = ['--inh-caps=-all', '--bounding-set=-all,+chown,+dac_override', process.execPath];
+    if (spawnSync('setpriv', [...limited, '--version']).status !== 0) return context.skip('it needs setpriv');
+    const { root, dataDir } = site(context);
+    const program = `
+      const member = await (await import(process.argv[1])).openMember({ dataDir: process.argv[2], shared: true });
+      await member.client.put('color', 'blue', { timeoutMs: 120_000 });
+      await member.close();`;
+    const flags = ['--conditions=quorate-source', '--input-type=module', '-e', program];
+    await promisify(execFile)('setpriv', [
+      ...limited,
+      ...flags,
+      import.meta.resolve('./open-member.ts'),
+      dataDir,
+    ]);
+    assert.deepEqual(ofRoot(root), []);
   });
 
   test('when it restores a file or a URL', async (context) => {

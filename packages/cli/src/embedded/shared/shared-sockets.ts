@@ -1,7 +1,7 @@
 /** Listens at the sockets of a shared data directory. On Windows they are named pipes, and each file has the name of its pipe. */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { chmod, mkdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -77,7 +77,8 @@ export async function openServer(path: string, accept: (socket: Socket) => void)
     await mkdir(directory, { mode: 0o700 }).catch((error: unknown) => {
       if (codeOf(error) !== 'EEXIST') throw error;
     });
-    await chmod(directory, 0o700);
+    // In a container, root may lack the capability to change the mode of a folder that it has given away.
+    if (((await stat(directory)).mode & 0o777) !== 0o700) await chmod(directory, 0o700);
   }
   const server = createServer(accept);
   server.maxConnections = connectionsMax;
