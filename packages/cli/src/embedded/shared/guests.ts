@@ -45,10 +45,8 @@ export class Guests {
     const guest: Guest = { socket, introduction: null, sentLine: '' };
     this.#all.add(guest);
     socket.on('error', () => socket.destroy());
-    socket.once('close', () => {
-      this.#all.delete(guest);
-      if (guest.introduction !== null) this.#observer.guestsChanged();
-    });
+    // The other guests keep their order, so their new ranks can wait for the next heartbeat.
+    socket.once('close', () => this.#all.delete(guest));
     let rest = '';
     socket.setEncoding('utf8').on('data', (text: string) => {
       const lines = (rest + text).split('\n');
