@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { freePorts } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
+import { discardMemberData } from '@quorate/server';
 import type { EmbeddedMember } from '../embedded-member.ts';
 import type { OpenMemberOptions } from '../member-options.ts';
 import { openMember, restoreMember, restoreMemberAt } from '../open-member.ts';
@@ -356,4 +357,17 @@ test('every process gets the metrics without a port, also through a takeover', a
     await member.close();
     await assert.rejects(member.metrics(), { code: 'client-closed' });
   }
+});
+
+test('a directory whose data was discarded is empty enough for a restore', async (context) => {
+  const { open, directory, dataDir } = await setUp(context);
+  const file = join(directory, 'saved');
+  const member = await open({ startEmpty: true, settings: { 'backup-dir': join(directory, 'backup') } });
+  await member.client.put('key', 'value', patient);
+  await member.saveBackup(file);
+  await member.close();
+  await discardMemberData(dataDir);
+  recordWarnings(context);
+  await restoreMember({ dataDir }, { file });
+  assert.equal((await (await open()).client.get('key', patient))?.text(), 'value');
 });
