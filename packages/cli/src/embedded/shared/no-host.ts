@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
 import { codeOf } from '@quorate/protocol/internal/realms';
 import { hostSocketOf, lastHolderOf } from '@quorate/server/internal/directory-sockets';
 
@@ -8,7 +9,12 @@ export type NoHost = { readonly problem: string; readonly hint: string };
 
 /** Explains the `error` of a connection to the host's socket. It only looks at files, and changes nothing. */
 export async function explainNoHost(dataDir: string, error: unknown): Promise<NoHost> {
-  if (codeOf(error) === 'EACCES' || codeOf(error) === 'EPERM') {
+  const [socket, holderFile] = await Promise.allSettled([
+    stat(hostSocketOf(dataDir)),
+    stat(join(dataDir, 'lock.pid')),
+  ]);
+  // A connection to a long path fails with another code if its folder cannot be opened.
+  if (isDenied(error) || (socket.status === 'rejected' && isDenied(socket.reason))) {
     const problem = `this user has no permission to connect to the host of ${dataDir}`;
     return { problem, hint: 'Run this as the user that owns the directory, or as root.' };
   }
@@ -20,12 +26,21 @@ export async function explainNoHost(dataDir: string, error: unknown): Promise<No
     return { problem: `${problem}, which ${reason}`, hint };
   }
   const holder = await lastHolderOf(dataDir);
-  if (holder !== null && isRunning(holder) && !existsSync(dirname(hostSocketOf(dataDir)))) {
+  // A host makes its socket after it has written its id. If it was killed, any process may have that id by now.
+  const wasHost =
+    socket.status === 'fulfilled' &&
+    holderFile.status === 'fulfilled' &&
+    socket.value.mtimeMs >= holderFile.value.mtimeMs;
+  if (holder !== null && isRunning(holder) && !wasHost) {
     const hint = 'Give shared: true to openMember in that process. Reach a server at its client URL.';
     return { problem: `${problem}: ${holder} has the store open, but does not share it`, hint };
   }
   const hint = 'Start the program that opens it with shared: true, and without mayHost: false.';
   return { problem: `${problem}: no process has the store open`, hint };
+}
+
+function isDenied(error: unknown): boolean {
+  return codeOf(error) === 'EACCES' || codeOf(error) === 'EPERM';
 }
 
 function isRunning(holder: string): boolean {
