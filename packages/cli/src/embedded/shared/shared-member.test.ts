@@ -130,8 +130,8 @@ test('if the directory is deleted, the member fails for all, and nobody starts a
   const { open, dataDir } = await setUp(context);
   const members = [await open(), await open()];
   await members[1].client.put('key', 'value', patient);
-  // Synchronous, because the member in this process could otherwise create a file in the half-deleted directory.
-  rmSync(dataDir, { recursive: true, maxRetries: 10 });
+  // Synchronous, so that the member begins no write in the half-deleted directory. One that is under way can make a pass incomplete.
+  while (existsSync(dataDir)) rmSync(dataDir, { recursive: true, maxRetries: 10 });
   for (const { failed, client } of members) {
     assert.match((await failed).message, /was deleted, moved, replaced or unmounted/);
     await assert.rejects(client.get('key', patient), {
