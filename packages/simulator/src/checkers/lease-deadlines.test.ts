@@ -23,7 +23,8 @@ class Scene {
   /** A voter that only the checker sees. */
   otherVoter: 'none' | 'silent' | 'answers' = 'none';
   readonly #violations = collectViolations();
-  readonly #store = Store.open(new MemoryEngine());
+  readonly #applied: Parameters<Store['apply']>[0][number][] = [{ index: 1, term: 1, data: null }];
+  #store = Store.open(new MemoryEngine());
   #core: RaftCore = restoredCore(0, soloLog(0, []), { term: 1, commit: 1 });
   #nowMs = 0;
 
@@ -37,7 +38,7 @@ class Scene {
     };
     this.checker = new LeaseDeadlines(this.#violations.report, plan, () => this.#nowMs * 1000);
     this.checker.memberStarted(member(0), this);
-    this.#store.apply([{ index: 1, term: 1, data: null }]);
+    this.#store.apply(this.#applied);
     this.#step({ type: 'campaign' });
     this.write({ $case: 'raiseVersion', raiseVersion: { version: 4 } });
     const leaseGrant = { ID: 7n, TTL: 10, forKeys: usesWallClock };
@@ -75,11 +76,19 @@ class Scene {
     this.#step({ type: 'campaign' });
   }
 
+  /** Gives the voter another store with the same content, as another member has. */
+  replaceStore(): void {
+    this.#store = Store.open(new MemoryEngine());
+    this.#store.apply(this.#applied);
+  }
+
   #step(input: Input): void {
     const output = this.#core.step(input, this.#nowMs);
     for (const entry of output.entriesToApply) {
       const data = entry.kind === 'command' ? entry.data : null;
-      this.#store.apply([{ index: entry.index, term: entry.term, data }]);
+      const applied = { index: entry.index, term: entry.term, data };
+      this.#applied.push(applied);
+      this.#store.apply([applied]);
     }
     const from = member(1).id;
     const voters = [member(0).id, ...(this.otherVoter === 'none' ? [] : [from])];
@@ -210,5 +219,16 @@ test('adds the round in which a put brings back the lease of a key, and no more'
   scene.write({ $case: 'put', put }, 2_000);
   scene.lead(3_000, 3_000);
   assert.equal(scene.lead(9_000), null);
+  assert.equal(scene.lead(1_500), 'lease-overdue');
+});
+
+test('adds no round to the lease of a key when another member begins to lead', () => {
+  const scene = new Scene({ usesWallClock: true });
+  scene.lead(1_000);
+  scene.replaceStore();
+  scene.changeLeader(0);
+  scene.lead(100);
+  scene.lead(3_000, 3_000);
+  assert.equal(scene.lead(5_900), null);
   assert.equal(scene.lead(1_500), 'lease-overdue');
 });

@@ -106,7 +106,7 @@ export class LeaseDeadlines implements RunObserver {
     const member = this.#members.get(host);
     if (role.kind !== 'leader' || member === undefined || term < (this.#leadership?.term ?? 0)) return;
     const { store } = member;
-    const leadership = this.#leadership?.term === term ? this.#leadership : this.#begin(term);
+    const leadership = this.#leadership?.term === term ? this.#leadership : this.#begin(term, store);
     this.#count(leadership, commit > store.appliedIndex);
     if (leadership.clockWait === null && !store.isInstalling && store.appliedTerm === term) {
       const mayWait = Iterator.from(store.leases()).some((lease) => this.#isClockUncertain(lease));
@@ -140,12 +140,15 @@ export class LeaseDeadlines implements RunObserver {
   }
 
   /** The new leader inherits half of the TTL if an earlier one has had the rounds to log that. */
-  #begin(term: number): Leadership {
+  #begin(term: number, store: Member['store']): Leadership {
+    const isReadable = !store.isInstalling && store.fault === null;
     for (const [id, timer] of this.#timers) {
       const isLogged = timer.roundsAfterHalf >= roundsMax && !this.#isClockUncertain(timer.lease);
       const originMs = isLogged ? -timer.lease.ttlSeconds * 500 : 0;
       const roundsAfterHalf = isLogged ? roundsMax : 0;
-      this.#timers.set(id, { ...timer, originMs, roundsAfterHalf, roundsAfterEnd: 0 });
+      // Each store has its own lease objects, and `#judge` takes another object for a lease that a put has brought back.
+      const lease = (isReadable ? store.lease(id) : undefined) ?? timer.lease;
+      this.#timers.set(id, { ...timer, lease, originMs, roundsAfterHalf, roundsAfterEnd: 0 });
     }
     const counted = { countedMs: 0, countedUntilUs: this.#nowUs(), backlogSinceUs: null };
     this.#leadership = { term, round: null, rounds: 0, clockWait: null, ...counted };
