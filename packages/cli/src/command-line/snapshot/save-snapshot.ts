@@ -4,6 +4,8 @@ import { saveBackup } from '@quorate/server';
 import { StoreOwner } from '@quorate/storage/internal/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { ClusterClock } from '../connection/cluster-clock.ts';
+import { sharedDirectoryOf } from '../connection/connection.ts';
+import type { Context } from '../context.ts';
 import type { ProgressLine } from '../format/progress-line.ts';
 import { formatBytes } from '../format/units.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
@@ -45,7 +47,7 @@ export async function saveSnapshot(file: string, options: SaveOptions, cli: Invo
     return;
   }
   const saved = await receive((pieces, endpoint) =>
-    saveBackup(new NodeFileSystem(ownerOf(endpoint, path)), path, pieces),
+    saveBackup(new NodeFileSystem(ownerOf(endpoint, path, context)), path, pieces),
   );
   const { endpoint, sizeBytes, digest, header } = saved;
   const { index } = header.description;
@@ -57,9 +59,9 @@ export async function saveSnapshot(file: string, options: SaveOptions, cli: Invo
 }
 
 /** To whom root gives the file. Only the socket of a shared directory shows whose store it is. */
-function ownerOf(endpoint: string, file: string): StoreOwner | null {
-  const dataDir = /^unix:(?:\/\/)?(.+)\/sockets\/client\.sock$/.exec(endpoint)?.[1];
-  return dataDir === undefined ? null : StoreOwner.ofFile(dataDir, file);
+function ownerOf(endpoint: string, file: string, context: Context): StoreOwner | null {
+  const dataDir = sharedDirectoryOf({ endpoints: endpoint }, context);
+  return dataDir === null ? null : StoreOwner.ofFile(dataDir, file);
 }
 
 async function* piecesOf(parts: AsyncIterable<SnapshotPart>, line: ProgressLine): AsyncGenerator<Uint8Array> {
