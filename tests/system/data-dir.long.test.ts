@@ -116,6 +116,28 @@ describe('--data-dir', { skip: process.platform === 'win32' && 'needs signals' }
       assert.equal((await run(args)).code, 2, args.join(' '));
   });
 
+  test('the error says so if the user may not connect', {
+    skip: process.geteuid?.() !== 0 && 'it needs root',
+  }, async () => {
+    await using processes = await SharingProcesses.create();
+    await processes.open();
+    // The first command loads the code as root, because the other user may not be able to read the sources.
+    const program = `
+      const { runCommand } = await import(${JSON.stringify(import.meta.resolve('@quorate/cli/testing'))});
+      const asRoot = await runCommand(process.argv.slice(1));
+      process.setgid(4321);
+      process.setuid(4321);
+      const { code, stderr } = await runCommand(process.argv.slice(1));
+      console.log(asRoot.code, code, stderr);`;
+    const put = ['put', 'key', 'value', '--data-dir', processes.dataDir, ...patient];
+    const flags = ['--conditions=quorate-source', '--input-type=module', '-e', program];
+    const { stdout } = await succeed(process.execPath, [...flags, ...put]);
+    assert.match(
+      stdout,
+      /^0 4 quorate: this user has no permission to connect .* Run this as the user that owns/,
+    );
+  });
+
   test('a command waits through takeovers, at a path with a comma, whatever the variables say', async () => {
     await using processes = await SharingProcesses.create();
     const dataDir = join(processes.directory, 'a, b');
