@@ -138,6 +138,22 @@ describe('--data-dir', { skip: process.platform === 'win32' && 'needs signals' }
     );
   });
 
+  test('status and doctor ask the member at its socket, also if its client URL needs certificates', async () => {
+    await using processes = await SharingProcesses.create();
+    const { dataDir } = processes;
+    const listenClientUrls = [`https://127.0.0.1:${(await freePorts(1))[0]}`];
+    const host = await processes.open({ listenClientUrls, settings: { 'auto-tls': true } });
+    await host.call('put', 'key', 'value');
+    await eventually('the member has published its URL', async () => {
+      const { stdout } = await run(['member', 'list', '--data-dir', dataDir, ...patient]);
+      assert.ok(stdout.includes(listenClientUrls[0]), stdout);
+    });
+    const stdin = ['status', 'doctor', 'member transfer default', ''].join('\n');
+    const { code, stdout, stderr } = await run(['shell', '--data-dir', dataDir, ...patient], { stdin });
+    assert.equal(code, 0, stdout + stderr);
+    assert.match(stdout, /^reachable +default +ok +answers at unix:/m);
+  });
+
   test('a command waits through takeovers, at a path with a comma, whatever the variables say', async () => {
     await using processes = await SharingProcesses.create();
     const dataDir = join(processes.directory, 'a, b');

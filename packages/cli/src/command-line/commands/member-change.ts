@@ -150,7 +150,7 @@ function addTransfer(member: Command, cli: Invocation): void {
   withConnection(command).action(async (which: string, options: RequestOptions) => {
     const { target, members } = await cli.request(options, async (client, call) => ({
       target: await findMember(client, which, call),
-      members: await locateMembers(client, call),
+      members: await locateMembers(client, call, cli.withDefaults(options)),
     }));
     await moveLeader(target, members, options, cli);
     await cli.print(options, { leader: memberToJson(target) }, `${titleOf(target)} leads now\n`);

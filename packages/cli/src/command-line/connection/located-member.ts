@@ -1,5 +1,6 @@
 import { type CallOptions, type ClusterMember, type QuorateClient, QuorateError } from '@quorate/client';
 import { formatId } from '../format/units.ts';
+import type { ConnectionOptions } from './connection.ts';
 
 /** A member of the cluster, and where clients reach it. */
 export type LocatedMember = {
@@ -17,20 +18,26 @@ export type LocatedMember = {
  * just started may not have published its URLs yet: the endpoints of the client are asked for its id.
  *
  * If all endpoints of the client use TLS, members are asked only by TLS, because others could read the password.
+ *
+ * `options` are those of the client. With `--data-dir`, that directory's member is asked at its socket, because its client URL may need
+ * certificates or lead nowhere from this machine.
  */
 export async function locateMembers(
   client: QuorateClient,
   call: CallOptions,
+  options: ConnectionOptions = {},
 ): Promise<readonly LocatedMember[]> {
   const members = await client.members({ ...call, serializable: true });
   const needsTls = client.endpoints.every((endpoint) => endpoint.startsWith('https:'));
   const urlOf = ({ clientUrls }: ClusterMember): string | undefined =>
     clientUrls.find((url) => (needsTls ? url.startsWith('https:') : !isSocket(url)));
-  const isComplete = members.every((member) => urlOf(member) !== undefined);
+  const prefersSocket = options.dataDir !== undefined && options.endpoints === undefined;
+  const isComplete = !prefersSocket && members.every((member) => urlOf(member) !== undefined);
   const found = isComplete ? new Map<bigint, string>() : await identifyEndpoints(client, call);
   return members
     .map((member) => {
-      const endpoint = urlOf(member) ?? found.get(member.id) ?? null;
+      const [advertised, given] = [urlOf(member), found.get(member.id)];
+      const endpoint = (prefersSocket ? (given ?? advertised) : (advertised ?? given)) ?? null;
       return {
         member,
         name: member.name === '' ? formatId(member.id) : member.name,

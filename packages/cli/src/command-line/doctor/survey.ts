@@ -48,8 +48,9 @@ export class Survey {
   async all<Detail>(
     question: Question<Detail>,
   ): Promise<{ members: SurveyedMember<Detail>[]; others: Answer[] }> {
+    const options = this.#cli.withDefaults(this.#options);
     const { located, given } = await this.#cli.request(this.#options, async (client) => ({
-      located: await locateMembers(client, this.#call).catch((error: unknown) => {
+      located: await locateMembers(client, this.#call, options).catch((error: unknown) => {
         throw error instanceof QuorateError ? this.#withCause(error) : error;
       }),
       given: client.endpoints,
