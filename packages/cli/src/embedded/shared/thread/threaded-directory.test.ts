@@ -12,6 +12,7 @@ import { pathToFileURL } from 'node:url';
 import { freePorts } from '@quorate/bench';
 import { createSecretFile } from '@quorate/certificates/internal';
 import { ConfigurationError, openMember, QuorateError, ServerError } from '../../index.ts';
+import { forwardWarning } from './threaded-directory.ts';
 
 const patient = { timeoutMs: 120_000 };
 
@@ -100,6 +101,14 @@ test("a warning of the thread reaches the program's process", async (context) =>
     warnings.join('\n'),
     /^QUORATE_BACKUP openMember: settings\['backup-dir'\] has no effect[^\n]*$/,
   );
+});
+
+test('of the warnings that threads repeat, those about an experimental feature reach the program once', (context) => {
+  const types = [];
+  context.mock.method(process, 'emitWarning', (_, { type }) => void types.push(type));
+  for (const name of ['ExperimentalWarning', 'Warning', 'ExperimentalWarning', 'Warning'])
+    forwardWarning(Object.assign(new Error('the same text'), { name }));
+  assert.deepEqual(types, ['ExperimentalWarning', 'Warning', 'Warning']);
 });
 
 test('the errors of a start keep their classes and codes, and a signal cancels it', async (context) => {

@@ -153,8 +153,15 @@ function clonableOptions(options: OpenMemberOptions): OpenMemberOptions {
   return plain(Object.fromEntries(others)) as OpenMemberOptions;
 }
 
-/** Both threads check the options, so the program may have got this warning already. */
-function forwardWarning(warning: Error): void {
+/** The experimental features of which a thread has warned, such as SQLite on Node.js 22. Node.js warns of each in every thread. */
+const experiments = new Set<string>();
+
+/** Both threads check the options, and a program may start many threads, so it may have got this warning already. */
+export function forwardWarning(warning: Error): void {
+  if (warning.name === 'ExperimentalWarning') {
+    if (experiments.has(warning.message)) return;
+    experiments.add(warning.message);
+  }
   const [, text] = /^openMember: (.*)$/s.exec(warning.message) ?? [];
   if (text === undefined) process.emitWarning(warning.message, { type: warning.name, ...codeIn(warning) });
   else warnOnce(text, codeIn(warning).code);
