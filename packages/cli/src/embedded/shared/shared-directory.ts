@@ -8,7 +8,8 @@ import { ServerError } from '@quorate/server/internal';
 import { callHost, handoverSocketOf, lastHolderOf } from '@quorate/server/internal/directory-sockets';
 import { warnOnce } from '../member-configuration.ts';
 import type { OpenMemberOptions } from '../member-options.ts';
-import { backupsOf, capabilitiesOf } from './capabilities.ts';
+import { optionOfFlag } from '../option-words.ts';
+import { backupsOf, capabilitiesOf, essentialFlagsOf } from './capabilities.ts';
 import { CapabilityWarnings } from './capability-warnings.ts';
 import { decideHosting, deservesHandover, unsharedTries } from './decide-hosting.ts';
 import { type DirectoryIdentity, identifyDirectory, isSameDirectory } from './directory-identity.ts';
@@ -51,6 +52,7 @@ export class SharedDirectory implements HostingProcess {
   readonly options: OpenMemberOptions;
   readonly configuration: ServerConfiguration;
   readonly capabilities: readonly string[];
+  readonly essentialFlags: readonly string[];
   identity: DirectoryIdentity | null = null;
   /** Null if this process may not host. */
   readonly #hosting: Hosting | null;
@@ -92,6 +94,7 @@ export class SharedDirectory implements HostingProcess {
     this.#hosting = hosting;
     const given = capabilitiesOf(options, configuration);
     this.capabilities = [...given.keys()];
+    this.essentialFlags = essentialFlagsOf(options);
     this.#warnings = new CapabilityWarnings(given);
   }
 
@@ -368,7 +371,7 @@ export class SharedDirectory implements HostingProcess {
     const { state } = this.view;
     if (state === null) return;
     const { pid, capabilities } = state;
-    const obstacle = this.#handoverObstacle(capabilities);
+    const obstacle = this.#handoverObstacle(state);
     const wantsHandover = socket !== null && obstacle === null;
     // A member that is not ready may need a long time to start again. A single member is ready within moments.
     if (wantsHandover && state.isReady) this.#introduce(socket, true);
@@ -381,13 +384,18 @@ export class SharedDirectory implements HostingProcess {
     for (const { message, code } of due) warnOnce(message, code);
   }
 
-  /** Why this process does not ask a host with these capabilities for a handover. Null if it does. */
-  #handoverObstacle(host: readonly string[] | undefined): string | null {
+  /** Why this process does not ask this host for a handover. Null if it does. */
+  #handoverObstacle({ capabilities: host, essentialFlags = [] }: HostState): string | null {
     if (this.#hosting === null) return 'this process has mayHost: false';
     if (host === undefined) return 'that process has release 0.7.0';
     if (!deservesHandover(this.capabilities, host)) {
       const missing = host.filter((each) => !this.capabilities.includes(each));
       return `this process cannot take over, because it lacks that process's options for the ${missing.join(' and the ')}`;
+    }
+    const lost = essentialFlags.filter((flag) => !this.essentialFlags.includes(flag));
+    if (lost.length > 0) {
+      const names = lost.map((flag) => optionOfFlag[flag] ?? `settings['${flag}']`);
+      return `this process cannot take over, because it lacks that process's ${names.join(' and ')}`;
     }
     if (this.handoverPauseSeconds === 0) return null;
     const cause = this.#handoverFailure === null ? '' : ` (${this.#handoverFailure})`;

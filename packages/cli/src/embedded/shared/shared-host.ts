@@ -27,6 +27,7 @@ export interface HostingProcess {
   readonly options: OpenMemberOptions;
   readonly configuration: ServerConfiguration;
   readonly capabilities: readonly string[];
+  readonly essentialFlags: readonly string[];
   readonly identity: DirectoryIdentity | null;
   /** See `HostState`. */
   readonly handoverPauseSeconds: number;
@@ -240,7 +241,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
   }
 
   #state(): HostState {
-    const { configuration, capabilities, identity } = this.#process;
+    const { configuration, capabilities, essentialFlags, identity } = this.#process;
     const running = this.#closing.signal.aborted ? null : this.#running;
     return {
       ...identityOf(configuration),
@@ -252,6 +253,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
       trouble: running?.trouble() ?? null,
       failure: this.#announced && toSentError(this.#announced),
       capabilities,
+      essentialFlags,
       directory: identity?.file,
       isHandingOver: this.#guests.chosen !== null,
     };

@@ -273,6 +273,25 @@ test('a host keeps the member if the process with the backup lacks one of its ca
   assert.deepEqual(events, ['host']);
 });
 
+test('a host keeps the member if the process with the backup lacks one of its other settings', async (context) => {
+  const { open, directory } = await setUp(context);
+  const { events, loggerOf } = recordHosts();
+  const warnings = recordWarnings(context);
+  const [settings, backupUrl] = [{ 'max-request-bytes': '4MiB' }, pathToFileURL(join(directory, 'backup'))];
+  const host = await open({ settings: { ...settings, 'log-level': 'info' }, ...loggerOf('host') });
+  await host.ready;
+  await open({ backupUrl });
+  await host.client.put('large', new Uint8Array(3_000_000), patient);
+  assert.match(
+    warnings.join(),
+    /backupUrl has no effect, .* lacks that process's settings\['max-request-bytes'\]\./,
+  );
+  assert.deepEqual(events, ['host']);
+  await open({ backupUrl, settings, ...loggerOf('service') });
+  await host.client.put('large', new Uint8Array(3_000_000), patient);
+  assert.deepEqual(events, ['host', 'host stopped', 'service']);
+});
+
 test('a process with mayHost: false creates nothing, never hosts, and waits for each host', async (context) => {
   const { open, dataDir, directory } = await setUp(context);
   await assert.rejects(open({ mayHost: false, shared: false }), {

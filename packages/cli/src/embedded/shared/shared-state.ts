@@ -27,6 +27,8 @@ export type HostState = SharedIdentity & {
   readonly failure: SentError | null;
   /** A host of release 0.7.0 sends none of the following fields. */
   readonly capabilities?: readonly string[];
+  /** See `essentialFlagsOf`. */
+  readonly essentialFlags?: readonly string[];
   readonly release?: string;
   /** The host and all that are connected to it. */
   readonly processes?: number;
