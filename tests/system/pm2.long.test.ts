@@ -41,7 +41,7 @@ test('pm2 reload replaces all workers of a shared store, and each request counts
   daemon.defer(async () => void (await run('pm2 kill')));
 
   // On a busy machine, PM2 must not give up on a worker that is starting or stopping.
-  await run(start.replace(/--kill-timeout \d+/, '--kill-timeout 240000 --listen-timeout 240000'));
+  await run(start.replaceAll(/-timeout \d+/g, '-timeout 240000'));
   const visits = [await eventually('a worker listens', async () => visit(port))];
   const oldPids = (await workers()).map(({ pid }) => pid);
   assert.equal(oldPids.length, 4);
