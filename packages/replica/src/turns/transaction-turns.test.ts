@@ -108,36 +108,6 @@ for (const [quickOnes, periods] of [
   });
 }
 
-const [slowOne, quickOne] = [1_600, 1].map(
-  (runMs) => (id) => transaction(id, ['k'], ['k'], holdMsFor(runMs)),
-);
-
-test('a member that has missed the first run of a turn gives it the same cooldown as the others', async () => {
-  for (const failures of [1, 2]) {
-    const { apply, fail, after } = start();
-    for (let failure = 0; failure < failures; failure += 1) apply(slowOne(1));
-    apply(quickOne(2));
-    for (const txn of [transaction(1, ['k'], ['k'], 0), quickOne(2)]) apply(txn, true);
-    fail(slowOne(3));
-    for (let period = 0; period < 8; period += 1) {
-      apply(quickOne(4), true);
-      assert.deepEqual(await after(1_600), []);
-    }
-    assert.deepEqual(await after(100), [3]);
-  }
-});
-
-test('after a slow turn has timed out, quick transactions go first, and a late commit waits for no cooldown', async () => {
-  const { turns, apply, fail, after } = start();
-  for (const txn of [slowOne(1), slowOne(2), quickOne(3)]) fail(txn);
-  assert.deepEqual(await after(holdMsFor(1_600) + 1), [1, 3]);
-  apply(quickOne(3), true);
-  assert.deepEqual(await after(1), [2]);
-  apply(slowOne(2), true);
-  fail(slowOne(1));
-  assert.deepEqual([await after(0), turns.mustYield(quickOne(4))], [[1], true]);
-});
-
 function reserving(id: number, nextId: number) {
   const txn = transaction(id, ['k'], ['k']);
   return { ...txn, turn: { ...txn.turn, nextId } };

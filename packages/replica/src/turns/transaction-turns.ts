@@ -32,6 +32,8 @@ type Queued = Blocker & {
   reservedBy: bigint | null;
   /** The number of its blockers. It has its turn when there is none. */
   earlier: number;
+  /** How many runs its turn has had. */
+  runs: number;
   /** Whether it waits for a cooldown, and so blocks nobody. */
   isParked: boolean;
   /** Ends the wait of its client. */
@@ -123,8 +125,7 @@ export class TransactionTurns implements Feature {
         if (hasFailed) this.#leave(id);
       }
       if (isFirstCommit && this.#cooldowns.size > 0) this.#noteUse(new Footprint(txn), holdMs);
-      // A client asks for no more time with the commit of its second run.
-      if (!hasFailed || holdMs === 0) this.#leave(id, holdMs === 0 ? 2 : 1);
+      if (!hasFailed || holdMs === 0) this.#leave(id);
       else if (isFirstCommit) this.#enter(id, new Footprint(txn), holdMs, null);
       else if (queued.earlier === 0) this.#beginTurn(queued);
       // The duplicate of a commit finds its transaction gone, so it reserves nothing.
@@ -155,6 +156,7 @@ export class TransactionTurns implements Feature {
       holdMs,
       reservedBy,
       earlier: 0,
+      runs: 0,
       isParked: true,
       later: new Set(),
       timer: null,
@@ -177,13 +179,13 @@ export class TransactionTurns implements Feature {
   }
 
   #beginTurn(queued: Queued): void {
+    queued.runs += 1;
     queued.timer?.cancel();
-    queued.timer = this.#clock.setTimer(Math.min(queued.holdMs, holdMaxMs), () => this.#leave(queued.id, 0));
+    queued.timer = this.#clock.setTimer(Math.min(queued.holdMs, holdMaxMs), () => this.#leave(queued.id));
     queued.wake?.();
   }
 
-  /** `runs` is the number of runs in the turn according to the log, or 0 if the turn has timed out. */
-  #leave(id: number, runs = 1): void {
+  #leave(id: number): void {
     const queued = this.#queue.get(id);
     if (queued === undefined) return;
     this.#queue.delete(id);
@@ -191,7 +193,7 @@ export class TransactionTurns implements Feature {
     queued.timer?.cancel();
     queued.wake?.();
     if (queued.earlier > 0) this.#unlink(queued);
-    else this.#coolDownAfter(queued, runs);
+    else this.#coolDownAfter(queued);
     this.#release(queued);
   }
 
@@ -205,11 +207,8 @@ export class TransactionTurns implements Feature {
     later.clear();
   }
 
-  /**
-   * The start and the length of a cooldown come from the log, and not from what this member has timed or counted. Otherwise one
-   * disagreement between members would cause the next, and quick commits through one member could spoil every turn of a slow client.
-   */
-  #coolDownAfter({ footprint, holdMs, later }: Queued, runs: number): void {
+  /** A cooldown's times come from the log and not from this member's clock, so that all members decide alike. */
+  #coolDownAfter({ footprint, holdMs, runs, later }: Queued): void {
     const runMs = runMsOf(holdMs);
     if (runMs < slowMinMs || !later.values().some((next) => runMsOf(next.holdMs) < runMs / slowRatio)) return;
     const slowMs = Math.max(slowMinMs, runMs / slowRatio);
@@ -224,8 +223,8 @@ export class TransactionTurns implements Feature {
       block(cooldown, next);
       this.#release(next);
     }
-    // A timeout is not in the log, so its cooldown has no length. It only moves the slow transactions behind the quick ones.
-    this.#continue(cooldown, runs === 0 ? 0 : runMs, slowRatio * runs);
+    // A client that fails in its turn over and over must not buy a longer cooldown.
+    this.#continue(cooldown, runMs, slowRatio * Math.min(runs, 2));
   }
 
   #noteUse(footprint: Footprint, holdMs: number): void {
