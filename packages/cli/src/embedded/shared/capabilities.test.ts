@@ -35,9 +35,22 @@ test('a capability counts as an option and in settings, under the name that the 
     });
 });
 
-test('a handover must keep each kind of listener and each setting, but not the names, logs and timing', () => {
-  const tuned = { dataDir: 'data', name: 'a', joins: true, startEmpty: true, electionTimeoutMs: 2_000 };
-  const settings = { 'log-level': 'warn', 'backup-key-file': 'key', 'max-txn-ops': undefined };
+test('a handover must keep each kind of listener and each setting, but not names and tuning', () => {
+  const tuned = {
+    dataDir: 'data',
+    name: 'a',
+    joins: true,
+    startEmpty: true,
+    electionTimeoutMs: 2_000,
+    heartbeatIntervalMs: 200,
+    memoryBudgetBytes: 2 ** 27,
+  };
+  const settings = {
+    'log-level': 'warn',
+    'snapshot-count': 9,
+    'backup-key-file': 'key',
+    'max-txn-ops': undefined,
+  };
   assert.deepEqual(essentialFlagsOf({ ...tuned, listenClientUrls: [], settings }), []);
   assert.deepEqual(
     essentialFlagsOf({

@@ -31,9 +31,13 @@ export function capabilitiesOf(
   return given;
 }
 
-/** These flags name the member, act only on a start or a backup, or tune logs and timing. No caller depends on them. */
-const dispensableFlags =
-  /^(data-dir|name|force-new-cluster|start-empty|wait-for-backup|slow-request-threshold|leader-priority|(initial|backup|log|heartbeat|election)-.*)$/;
+/** The flags on which no caller depends. */
+const dispensableFlags: readonly RegExp[] = [
+  // They name the member, or act only on a start or a backup.
+  /^(data-dir|name|initial-.*|force-new-cluster|start-empty|allow-plaintext|wait-for-backup|backup-.*)$/,
+  // They tune logs, timing and resources.
+  /^(log-.*|slow-request-threshold|.*-interval|.*-delay|election-.*|leader-priority|snapshot-.*|memory-budget-bytes)$/,
+];
 
 /** The flags that a process gives, and that a handover away from it must not drop. Like capabilities, they have no values. */
 export function essentialFlagsOf(options: OpenMemberOptions): readonly string[] {
@@ -44,7 +48,9 @@ export function essentialFlagsOf(options: OpenMemberOptions): readonly string[] 
   const given = [...ofOptions, ...Object.entries(options.settings ?? {})].filter(([, value]) =>
     Array.isArray(value) ? value.length > 0 : value !== undefined,
   );
-  return [...new Set(given.map(([flag]) => flag))].filter((flag) => !dispensableFlags.test(flag));
+  return [...new Set(given.map(([flag]) => flag))].filter(
+    (flag) => !dispensableFlags.some((each) => each.test(flag)),
+  );
 }
 
 /** Whether `own` includes all of `others`. A later release may send names that this one does not know. */

@@ -59,16 +59,17 @@ export class CapabilityWarnings {
   #findLacking({ pid, capabilities, isSelf, obstacle }: SeenHost): ReadonlyMap<Capability, string> {
     const lacking = new Map<Capability, string>();
     if (capabilities === undefined) return lacking;
-    const remedy = 'Give the option to every process, or give mayHost: false to those without it';
+    const remedyFor = (option: string): string =>
+      `Give ${option} to every process, or give mayHost: false to those without it`;
     for (const [capability, option] of this.#own) {
       if (capabilities.includes(capability)) continue;
       const reason = capability === 'backup' && obstacle !== null ? `, and ${obstacle}` : '';
       const problem = `${option} has no effect, because the host of the shared directory, process ${pid}, lacks that option${reason}`;
-      lacking.set(capability, `${problem}. ${consequences[capability]}. ${remedy}`);
+      lacking.set(capability, `${problem}. ${consequences[capability]}. ${remedyFor(option)}`);
     }
     if (isSelf && this.#backupPid !== null && !capabilities.includes('backup')) {
       const problem = `the backup has stopped: process ${this.#backupPid} had backupUrl or settings['backup-dir'], but the host of the shared directory is now process ${pid}, which has neither`;
-      lacking.set('backup', `${problem}. ${remedy}`);
+      lacking.set('backup', `${problem}. ${remedyFor('the option')}`);
     }
     return lacking;
   }
