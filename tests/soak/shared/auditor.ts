@@ -8,8 +8,8 @@ import { eventually } from '../../system/harness/eventually.ts';
 import { bulkPrefix, patient } from './bulk.ts';
 import { Check } from './check.ts';
 import { readJournals } from './journal.ts';
-import { lockName, writesPrefix } from './journaled-load.ts';
-import { memberNames, type SharedCluster } from './shared-cluster.ts';
+import { expiringPrefix, writesPrefix } from './journaled-load.ts';
+import type { LoadedProcesses } from './loaded-processes.ts';
 
 /** Every key of a store, with its version, its revision and its value. */
 type Listing = ReadonlyMap<string, string>;
@@ -21,7 +21,7 @@ type Audit = { readonly revision: number; readonly listing: Listing; readonly ex
  * seen it. Nothing else deletes those keys, so a write that takes effect at any time appears in some audit.
  */
 export class Auditor {
-  readonly #cluster: SharedCluster;
+  readonly #cluster: LoadedProcesses;
   readonly #audits: Audit[] = [];
   readonly #deleted = new Set<string>();
   readonly #acknowledged = new Check('every acknowledged write is there, once', 'comparisons');
@@ -31,7 +31,7 @@ export class Auditor {
   readonly #backedUp = new Check('the restored backup has every acknowledged write', 'comparisons');
   readonly #restored = new Check('the backup has no gap, and equals the store at every audit', 'restores');
 
-  constructor(cluster: SharedCluster) {
+  constructor(cluster: LoadedProcesses) {
     this.#cluster = cluster;
   }
 
@@ -39,7 +39,7 @@ export class Auditor {
     return [
       this.#acknowledged,
       this.#refused,
-      this.#agreement,
+      ...(this.#cluster.observers.length > 1 ? [this.#agreement] : []),
       this.#counters,
       this.#backedUp,
       this.#restored,
@@ -48,21 +48,20 @@ export class Auditor {
 
   /** Resolves to the number of keys in the store. */
   async audit(): Promise<number> {
-    const { clients, directory } = this.#cluster;
+    const { observers, directory } = this.#cluster;
+    const [first, ...others] = observers;
     const expected = new Map<string, string>();
     for (const write of await readJournals(directory, 'write')) {
       if (write.outcome === 'acknowledged' && !this.#deleted.has(write.key))
         expected.set(write.key, `1 ${write.revision} ${write.key}`);
     }
-    const { revision } = await clients.a.rangePage({ prefix: '' }, { countOnly: true, ...patient });
-    const listing = await list(clients.a, revision);
+    const { revision } = await first.rangePage({ prefix: '' }, { countOnly: true, ...patient });
+    const listing = await list(first, revision);
     compare(this.#acknowledged, expected, listing, `at revision ${revision}`);
     for (const key of listing.keys())
       if (this.#deleted.has(key)) this.#acknowledged.observe(`${key} is back after its deletion`);
-    for (const member of memberNames.slice(1))
-      this.#agreement.observe(
-        findDifference(listing, await list(clients[member], revision), `member ${member}`),
-      );
+    for (const other of others)
+      this.#agreement.observe(findDifference(listing, await list(other, revision), String(other.endpoints)));
     this.#audits.push({ revision, listing, expected });
     return listing.size;
   }
@@ -74,7 +73,7 @@ export class Auditor {
     for (const key of keys) this.#deleted.add(key);
     while (keys.length > 0) {
       const batch = keys.splice(0, 100);
-      await this.#cluster.clients.a.transact((tx) => {
+      await this.#cluster.observers[0].transact((tx) => {
         for (const key of batch) tx.delete(key);
       }, patient);
     }
@@ -90,7 +89,9 @@ export class Auditor {
     const living = new Set([...this.#cluster.running].map(({ name }) => name));
     for (const [name, progress] of this.#cluster.reported) {
       for (const kind of ['increments', 'transactions'] as const) {
-        const stored = Number((await this.#cluster.clients.a.get(`${kind}/${name}`, patient))?.text() ?? 0);
+        const stored = Number(
+          (await this.#cluster.observers[0].get(`${kind}/${name}`, patient))?.text() ?? 0,
+        );
         // A process that has ended may have done more after its last report.
         const isRight = living.has(name) ? stored === progress[kind] : stored >= progress[kind];
         this.#counters.observe(isRight ? null : `${kind}/${name} is ${stored}, but was ${progress[kind]}`);
@@ -135,7 +136,7 @@ async function list(client: QuorateClient, revision?: number): Promise<Listing> 
   for await (const entry of client.range({ prefix: '' }, { revision, ...patient })) {
     const key = entry.keyText();
     // In a restored store, these keys may expire before they are read.
-    if (key.startsWith(`${lockName}/`)) continue;
+    if (key.startsWith(expiringPrefix)) continue;
     const value = key.startsWith(bulkPrefix) ? hash('sha1', entry.value) : entry.text();
     listing.set(key, `${entry.version} ${entry.modRevision} ${value}`);
   }

@@ -1,13 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
-import {
-  type Ending,
-  endings,
-  type MemberName,
-  memberNames,
-  type SharedCluster,
-  type Worker,
-} from './shared-cluster.ts';
+import { type Ending, endings } from './loaded-processes.ts';
+import { type MemberName, memberNames, type SharedCluster, type Worker } from './shared-cluster.ts';
 
 /**
  * The faults of a run. Until the rolling restart, they spare the host of `a` and the guest of `b`, so that these two

@@ -21,6 +21,16 @@ export type HoldingRecord = {
   readonly count: number;
 };
 
+/** A time in which a process relied on a lock, because its signal `lost` had not aborted. `host` is the host's process id at its end. */
+export type RelianceRecord = {
+  readonly type: 'reliance';
+  readonly owner: string;
+  readonly token: number;
+  readonly fromMs: number;
+  readonly untilMs: number;
+  readonly host: number | null;
+};
+
 export type RangeRecord = { readonly type: 'range'; readonly role: Role; readonly problem: string | null };
 
 export const sampledMeasures = ['heap', 'external', 'resident', 'descriptors'] as const;
@@ -32,7 +42,7 @@ export type SampleRecord = {
   readonly seconds: number;
 } & Readonly<Record<(typeof sampledMeasures)[number], number>>;
 
-export type JournalRecord = WriteRecord | HoldingRecord | RangeRecord | SampleRecord;
+export type JournalRecord = WriteRecord | HoldingRecord | RelianceRecord | RangeRecord | SampleRecord;
 
 const extension = '.journal';
 

@@ -6,7 +6,9 @@ import { bulkCount, bulkPrefix, findBulkProblem, patient, rewriteBulkPair } from
 import type { Journal, Role, WriteKind } from './journal.ts';
 
 export const writesPrefix = 'writes/';
-export const lockName = 'expiring-lock';
+/** The start of the names of locks with a short TTL. */
+export const expiringPrefix = 'expiring-';
+const lockName = `${expiringPrefix}lock`;
 /** Short, so that the lock of a killed process expires, and a paused process loses its lock. */
 const lockTtlSeconds = 3;
 const outageCodes = [
@@ -17,7 +19,7 @@ const outageCodes = [
   'unavailable',
   'overloaded',
 ];
-const lostLockCodes = ['not-owner', 'lease-lost'];
+export const lostLockCodes = ['not-owner', 'lease-lost'];
 /** Any other failure ends the process, and so fails the run. */
 const expectedCodes: Readonly<Record<WriteKind, readonly string[]>> = {
   patient: [],
@@ -32,7 +34,7 @@ const expectedCodes: Readonly<Record<WriteKind, readonly string[]>> = {
 export type Steps = { writes: number; refusals: number; holdings: number; ranges: number; rewrites: number };
 
 /** Linux has one monotonic clock for all processes. */
-const nowMs = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000;
+export const nowMs = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000;
 
 /** The calls of one process whose results are judged later, from its journal. Some are meant to fail. */
 export class JournaledLoad {

@@ -6,16 +6,14 @@ import { type OpenMemberOptions, QuorateClient } from 'quorate';
 import { eventually } from '../../system/harness/eventually.ts';
 import { freePorts } from '../../system/harness/free-ports.ts';
 import { hostOf, SharingProcess } from '../../system/harness/sharing-process.ts';
-import { createBulk, patient } from './bulk.ts';
+import { createBulk } from './bulk.ts';
+import { type Ending, LoadedProcesses } from './loaded-processes.ts';
 import type { WorkerCommands } from './worker-program.ts';
 
 const program = join(import.meta.dirname, 'worker-program.ts');
 export const memberNames = ['a', 'b', 'c'] as const;
-export const endings = ['kill', 'close', 'exit'] as const;
 
 export type MemberName = (typeof memberNames)[number];
-export type Ending = (typeof endings)[number];
-export type Progress = ReturnType<WorkerCommands['progress']>;
 export type Worker = {
   readonly name: string;
   readonly member: MemberName;
@@ -24,25 +22,24 @@ export type Worker = {
 };
 
 /** Three members, the processes that share their directories, and a client of each member that never becomes a host. */
-export class SharedCluster implements AsyncDisposable {
+export class SharedCluster extends LoadedProcesses<Worker> {
   readonly directory: string;
   readonly backupUrl: string;
-  readonly running: Set<Worker> = new Set();
-  /** For every process that has ever run, what it has last reported. */
-  readonly reported: Map<string, Progress> = new Map();
+  readonly observers: readonly [QuorateClient, ...QuorateClient[]];
   readonly clients: Readonly<Record<MemberName, QuorateClient>>;
   readonly #seed: number;
   #addresses: Record<string, string> = {};
-  #orphanedLeases: bigint[] = [];
   #startCount = 0;
 
   constructor(directory: string, seed: number) {
+    super();
     this.directory = directory;
     this.backupUrl = pathToFileURL(join(directory, 'backup')).href;
     this.#seed = seed;
     const clientOf = (name: MemberName): QuorateClient =>
       new QuorateClient({ endpoints: [`unix://${join(directory, name, 'sockets/client.sock')}`] });
     this.clients = { a: clientOf('a'), b: clientOf('b'), c: clientOf('c') };
+    this.observers = [this.clients.a, this.clients.b, this.clients.c];
   }
 
   async start(): Promise<void> {
@@ -77,14 +74,7 @@ export class SharedCluster implements AsyncDisposable {
       const seed = this.#seed + Number(worker.name.slice(1));
       worker.leaseId ??= await worker.process.call('startLoad', worker.name, seed);
     }
-    for (const id of this.#orphanedLeases.splice(0)) await this.clients.a.revokeLease(id, patient);
-  }
-
-  async end(worker: Worker, how: Ending): Promise<void> {
-    await this.progressOf(worker);
-    await worker.process.end(how);
-    this.running.delete(worker);
-    if (worker.leaseId !== null) this.#orphanedLeases.push(worker.leaseId);
+    await this.revokeOrphanedLeases();
   }
 
   async replace(worker: Worker, how: Ending): Promise<void> {
@@ -113,47 +103,5 @@ export class SharedCluster implements AsyncDisposable {
       }
       assert.ok((await statusOf(this.clients[member])).isLeader);
     });
-  }
-
-  async progressOf({ name, process }: Worker): Promise<Progress> {
-    const progress = await process.call('progress');
-    this.reported.set(name, progress);
-    return progress;
-  }
-
-  /** Waits until each of these counts has grown in each of these processes. */
-  async awaitProgress(workers: Iterable<Worker>, counts: readonly (keyof Progress)[]): Promise<void> {
-    const awaitOne = async (worker: Worker): Promise<void> => {
-      const before = await this.progressOf(worker);
-      await eventually(`process ${worker.name} makes progress`, async () => {
-        const now = await this.progressOf(worker);
-        for (const count of counts) assert.ok(now[count] > before[count], `${count} stays at ${now[count]}`);
-      });
-    };
-    await Promise.all([...workers].map(awaitOne));
-  }
-
-  /** Waits until every loop of every process has made a step. No call needs older history then, so that is compacted. */
-  async settle(): Promise<void> {
-    const reports = await Promise.all([...this.running].map(async (worker) => this.progressOf(worker)));
-    const counts = [
-      'increments',
-      'transactions',
-      'locks',
-      'revision',
-      'writes',
-      'holdings',
-      'ranges',
-      'rewrites',
-    ] as const;
-    await this.awaitProgress(this.running, counts);
-    // A watch that has delivered nothing yet reports 0.
-    const revision = Math.min(...reports.map((report) => report.revision));
-    if (revision > 0) await this.clients.a.compact(revision, patient);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(Object.values(this.clients).map(async (client) => client.close()));
-    await Promise.all([...this.running].map(async ({ process }) => process.kill()));
   }
 }
