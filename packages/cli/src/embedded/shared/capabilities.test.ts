@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configure } from '../member-configuration.ts';
-import { capabilitiesOf, essentialFlagsOf } from './capabilities.ts';
+import { capabilitiesOf } from './capabilities.ts';
 
 function given(more) {
   const options = { dataDir: 'data', ...more };
@@ -33,32 +33,4 @@ test('a capability counts as an option and in settings, under the name that the 
     assert.deepEqual(given({ settings: { [flag]: value, 'auto-compaction-retention': '5m' } }), {
       [capability]: `settings['${flag}']`,
     });
-});
-
-test('a handover must keep each kind of listener and each setting, but not names and tuning', () => {
-  const tuned = {
-    dataDir: 'data',
-    name: 'a',
-    joins: true,
-    startEmpty: true,
-    electionTimeoutMs: 2_000,
-    heartbeatIntervalMs: 200,
-    memoryBudgetBytes: 2 ** 27,
-  };
-  const settings = {
-    'log-level': 'warn',
-    'snapshot-count': 9,
-    'backup-key-file': 'key',
-    'max-txn-ops': undefined,
-  };
-  assert.deepEqual(essentialFlagsOf({ ...tuned, listenClientUrls: [], settings }), []);
-  assert.deepEqual(
-    essentialFlagsOf({
-      ...tuned,
-      listenClientUrls: ['http://127.0.0.1:1'],
-      replication: 'nilext',
-      settings: { replication: 'nilext', 'listen-metrics-urls': 'http://127.0.0.1:2', 'max-txn-ops': 500 },
-    }),
-    ['listen-client-urls', 'replication', 'listen-metrics-urls', 'max-txn-ops'],
-  );
 });

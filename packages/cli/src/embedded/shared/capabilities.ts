@@ -1,6 +1,5 @@
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { OpenMemberOptions } from '../member-options.ts';
-import { optionOfFlag } from '../option-words.ts';
 
 /** What the member has only while a process with the option hosts it. Processes exchange these names, and never the values. */
 export type Capability = 'backup' | 'listeners' | 'engine' | 'quota';
@@ -29,28 +28,6 @@ export function capabilitiesOf(
     if (isGiven && !given.has(capability)) given.set(capability, option);
   }
   return given;
-}
-
-/** The flags on which no caller depends. */
-const dispensableFlags: readonly RegExp[] = [
-  // They name the member, or act only on a start or a backup.
-  /^(data-dir|name|initial-.*|force-new-cluster|start-empty|allow-plaintext|wait-for-backup|backup-.*)$/,
-  // They tune logs, timing and resources.
-  /^(log-.*|slow-request-threshold|.*-interval|.*-delay|election-.*|leader-priority|snapshot-.*|memory-budget-bytes)$/,
-];
-
-/** The flags that a process gives, and that a handover away from it must not drop. Like capabilities, they have no values. */
-export function essentialFlagsOf(options: OpenMemberOptions): readonly string[] {
-  const ofOptions = Object.entries(optionOfFlag).map(([flag, option]): [string, unknown] => [
-    flag,
-    options[option as keyof OpenMemberOptions],
-  ]);
-  const given = [...ofOptions, ...Object.entries(options.settings ?? {})].filter(([, value]) =>
-    Array.isArray(value) ? value.length > 0 : value !== undefined,
-  );
-  return [...new Set(given.map(([flag]) => flag))].filter(
-    (flag) => !dispensableFlags.some((each) => each.test(flag)),
-  );
 }
 
 /** Whether `own` includes all of `others`. A later release may send names that this one does not know. */

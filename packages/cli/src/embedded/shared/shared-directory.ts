@@ -8,11 +8,11 @@ import { ServerError } from '@quorate/server/internal';
 import { callHost, handoverSocketOf, lastHolderOf } from '@quorate/server/internal/directory-sockets';
 import { warnOnce } from '../member-configuration.ts';
 import type { OpenMemberOptions } from '../member-options.ts';
-import { optionOfFlag } from '../option-words.ts';
-import { backupsOf, capabilitiesOf, essentialFlagsOf } from './capabilities.ts';
+import { backupsOf, capabilitiesOf } from './capabilities.ts';
 import { CapabilityWarnings } from './capability-warnings.ts';
 import { decideHosting, deservesHandover, unsharedTries } from './decide-hosting.ts';
 import { type DirectoryIdentity, identifyDirectory, isSameDirectory } from './directory-identity.ts';
+import { type EssentialOptions, essentialOptionsOf, findLostOptions } from './essential-options.ts';
 import { describeFinding, findShortage, type Found, withCause } from './findings.ts';
 import { followHost } from './follow-host.ts';
 import type { Hosting } from './hosting.ts';
@@ -52,7 +52,7 @@ export class SharedDirectory implements HostingProcess {
   readonly options: OpenMemberOptions;
   readonly configuration: ServerConfiguration;
   readonly capabilities: readonly string[];
-  readonly essentialFlags: readonly string[];
+  readonly essentialOptions: EssentialOptions;
   identity: DirectoryIdentity | null = null;
   /** Null if this process may not host. */
   readonly #hosting: Hosting | null;
@@ -94,7 +94,7 @@ export class SharedDirectory implements HostingProcess {
     this.#hosting = hosting;
     const given = capabilitiesOf(options, configuration);
     this.capabilities = [...given.keys()];
-    this.essentialFlags = essentialFlagsOf(options);
+    this.essentialOptions = essentialOptionsOf(options, configuration);
     this.#warnings = new CapabilityWarnings(given);
   }
 
@@ -385,18 +385,16 @@ export class SharedDirectory implements HostingProcess {
   }
 
   /** Why this process does not ask this host for a handover. Null if it does. */
-  #handoverObstacle({ capabilities: host, essentialFlags = [] }: HostState): string | null {
+  #handoverObstacle({ capabilities: host, essentialOptions = {} }: HostState): string | null {
     if (this.#hosting === null) return 'this process has mayHost: false';
     if (host === undefined) return 'that process has release 0.7.0';
     if (!deservesHandover(this.capabilities, host)) {
       const missing = host.filter((each) => !this.capabilities.includes(each));
       return `this process cannot take over, because it lacks that process's options for the ${missing.join(' and the ')}`;
     }
-    const lost = essentialFlags.filter((flag) => !this.essentialFlags.includes(flag));
-    if (lost.length > 0) {
-      const names = lost.map((flag) => optionOfFlag[flag] ?? `settings['${flag}']`);
-      return `this process cannot take over, because it lacks that process's ${names.join(' and ')}`;
-    }
+    const lost = findLostOptions(this.essentialOptions, essentialOptions);
+    if (lost.length > 0)
+      return `this process cannot take over, because it lacks that process's value of ${lost.join(' and ')}`;
     if (this.handoverPauseSeconds === 0) return null;
     const cause = this.#handoverFailure === null ? '' : ` (${this.#handoverFailure})`;
     return `a handover has failed${cause}, so the next one waits a minute`;

@@ -15,6 +15,7 @@ import type { OpenMemberOptions } from '../member-options.ts';
 import { type RunningMember, runMember } from '../running-member.ts';
 import { backupConcerns, recordBackup } from './backup-concerns.ts';
 import type { DirectoryIdentity } from './directory-identity.ts';
+import type { EssentialOptions } from './essential-options.ts';
 import { type Guest, type GuestObserver, Guests } from './guests.ts';
 import { keepListening, openServer } from './shared-sockets.ts';
 import { heartbeatMs, type HostState, identityOf, toSentError } from './shared-state.ts';
@@ -27,7 +28,7 @@ export interface HostingProcess {
   readonly options: OpenMemberOptions;
   readonly configuration: ServerConfiguration;
   readonly capabilities: readonly string[];
-  readonly essentialFlags: readonly string[];
+  readonly essentialOptions: EssentialOptions;
   readonly identity: DirectoryIdentity | null;
   /** See `HostState`. */
   readonly handoverPauseSeconds: number;
@@ -241,7 +242,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
   }
 
   #state(): HostState {
-    const { configuration, capabilities, essentialFlags, identity } = this.#process;
+    const { configuration, capabilities, essentialOptions, identity } = this.#process;
     const running = this.#closing.signal.aborted ? null : this.#running;
     return {
       ...identityOf(configuration),
@@ -253,7 +254,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
       trouble: running?.trouble() ?? null,
       failure: this.#announced && toSentError(this.#announced),
       capabilities,
-      essentialFlags,
+      essentialOptions,
       directory: identity?.file,
       isHandingOver: this.#guests.chosen !== null,
     };

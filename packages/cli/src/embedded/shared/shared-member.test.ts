@@ -273,7 +273,7 @@ test('a host keeps the member if the process with the backup lacks one of its ca
   assert.deepEqual(events, ['host']);
 });
 
-test('a host keeps the member if the process with the backup lacks one of its other settings', async (context) => {
+test('a host keeps the member if the process with the backup lacks or lowers one of its other settings', async (context) => {
   const { open, directory } = await setUp(context);
   const { events, loggerOf } = recordHosts();
   const warnings = recordWarnings(context);
@@ -281,10 +281,11 @@ test('a host keeps the member if the process with the backup lacks one of its ot
   const host = await open({ settings: { ...settings, 'log-level': 'info' }, ...loggerOf('host') });
   await host.ready;
   await open({ backupUrl });
+  await open({ backupUrl, settings: { 'max-request-bytes': '2MiB' } });
   await host.client.put('large', new Uint8Array(3_000_000), patient);
   assert.match(
     warnings.join(),
-    /backupUrl has no effect, .* lacks that process's settings\['max-request-bytes'\]\./,
+    /backupUrl has no effect, .* lacks that process's value of settings\['max-request-bytes'\]\./,
   );
   assert.deepEqual(events, ['host']);
   await open({ backupUrl, settings, ...loggerOf('service') });

@@ -3,6 +3,7 @@ import { canonicalUrl } from '@quorate/protocol/internal';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import { ConfigurationError, ServerError, type ServerErrorCode } from '@quorate/server/internal';
 import type { Trouble } from '../member-trouble.ts';
+import type { EssentialOptions } from './essential-options.ts';
 
 /** The host sends its state, as one line of JSON, when that has changed. At this interval it sends at least an empty line. */
 export const heartbeatMs = 100;
@@ -27,8 +28,7 @@ export type HostState = SharedIdentity & {
   readonly failure: SentError | null;
   /** A host of release 0.7.0 sends none of the following fields. */
   readonly capabilities?: readonly string[];
-  /** See `essentialFlagsOf`. */
-  readonly essentialFlags?: readonly string[];
+  readonly essentialOptions?: EssentialOptions;
   readonly release?: string;
   /** The host and all that are connected to it. */
   readonly processes?: number;
