@@ -40,7 +40,7 @@ Each line has one change: the revision, "put" or "delete", the key, and for a pu
 
 If the connection breaks or the member fails, the watch continues at another member without missing a change. Without COMMAND it fails if it finds no member for the time of --timeout, or if the next changes have been compacted.
 
-With COMMAND it waits for the cluster without a limit, unless --timeout is given. If changes are no longer known, as after a compaction or a restore, it catches up with the keys as they are: see docs/reference/scripts.md.`;
+With COMMAND it waits for the cluster without a limit, unless --timeout is given. With --data-dir, the store must be running when the watch starts. If changes are no longer known, as after a compaction or a restore, it catches up with the keys as they are: see docs/reference/scripts.md.`;
 
 /** `quorate watch` */
 export function addWatch(program: Command, cli: Invocation): void {
