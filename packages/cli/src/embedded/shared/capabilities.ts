@@ -1,7 +1,7 @@
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { OpenMemberOptions } from '../member-options.ts';
 
-/** What the member has only while a process with the option hosts it. Processes exchange these names, and never the values. */
+/** What the member has only while a process with the option hosts it. Processes exchange these names. */
 export type Capability = 'backup' | 'listeners' | 'engine' | 'quota';
 
 /** The capabilities of a process, each with the option that gives it, as the program has written that. */

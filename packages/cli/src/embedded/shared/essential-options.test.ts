@@ -1,69 +1,81 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configure } from '../member-configuration.ts';
-import { essentialOptionsOf, findLostOptions } from './essential-options.ts';
+import { essentialOptionsOf, findLosses } from './essential-options.ts';
 
-function essential(more) {
-  const options = { dataDir: 'data', ...more };
-  return JSON.parse(JSON.stringify(essentialOptionsOf(options, configure(options))));
-}
-
-const lost = (host, newcomer) => findLostOptions(essential(newcomer), essential(host));
+const sent = (options) => JSON.stringify(essentialOptionsOf(configure({ dataDir: 'data', ...options })));
+const losses = (host, newcomer) => findLosses(JSON.parse(sent(newcomer)), JSON.parse(sent(host)));
 const [first, second] = ['http://127.0.0.1:1', 'http://127.0.0.1:2'];
 
-test('a handover may drop names and tuning', () => {
+test('a handover may add and drop tuning, and options that repeat a default', () => {
   const tuned = {
-    name: 'a',
     engine: 'memory',
+    replication: 'pipelined',
     electionTimeoutMs: 2_000,
     heartbeatIntervalMs: 200,
-    memoryBudgetBytes: 2 ** 27,
     listenClientUrls: [],
-    settings: {
-      'log-level': 'warn',
-      'snapshot-count': 9,
-      'corruption-check-interval': '5s',
-      cors: undefined,
-    },
+    settings: { 'log-level': 'warn', 'snapshot-count': 9, 'corruption-check-interval': '5s' },
   };
-  assert.deepEqual(lost(tuned, {}), []);
+  assert.deepEqual([losses(tuned, {}), losses({}, tuned)], [[], []]);
 });
 
 test('a handover may add listeners, but must keep each address of the host', () => {
-  const host = { listenClientUrls: [first] };
-  assert.deepEqual(lost({}, host), []);
-  assert.deepEqual(lost(host, { listenClientUrls: [second, first] }), []);
-  assert.deepEqual(lost(host, { listenClientUrls: [second] }), ['listenClientUrls']);
-  assert.deepEqual(lost({ listenClientUrls: [first, second] }, host), ['listenClientUrls']);
-  assert.deepEqual(lost(host, { settings: { 'listen-metrics-urls': first } }), ['listenClientUrls']);
+  const [host, changed] = [{ listenClientUrls: [first] }, ['change listenClientUrls']];
+  assert.deepEqual(losses(host, { listenClientUrls: [second, new URL(first)] }), []);
+  assert.deepEqual(losses(host, { listenClientUrls: [second] }), changed);
+  assert.deepEqual(losses({ listenClientUrls: [first, second] }, host), changed);
+  assert.deepEqual(losses(host, { settings: { 'listen-metrics-urls': first } }), changed);
+  const anyPort = { listenClientUrls: ['http://127.0.0.1:0'] };
+  assert.deepEqual(losses({}, anyPort), []);
+  assert.deepEqual(losses(anyPort, anyPort), [
+    'change the port that the system has chosen for listenClientUrls',
+  ]);
 });
 
-test('a handover must keep the value of a setting, and may raise a limit', () => {
+test('a handover may raise a limit, and must keep other values, also where the host has the default', () => {
   for (const [flag, hosts, kept, changed] of [
     ['max-request-bytes', '4MiB', [4 * 2 ** 20, '8MiB'], ['2MiB', undefined]],
     ['max-request-bytes', undefined, ['2MiB'], ['64KiB']],
     ['max-txn-ops', 500, ['500', 501], [499, undefined]],
-    ['max-txn-ops', undefined, [128], [127]],
     ['quota-backend-bytes', '4GiB', ['4096MiB', '5GiB'], ['3GiB', undefined]],
-    ['watch-progress-notify-interval', '1s', ['1s'], ['1m', undefined]],
+    ['quota-backend-bytes', undefined, [0, '5GiB'], ['8MiB']],
+    ['watch-progress-notify-interval', '1s', ['1000ms'], ['1m', undefined]],
     ['cluster-version-delay', '48h', ['48h'], ['1m', undefined]],
-    ['auto-compaction-retention', '48h', ['48h'], ['5m', undefined]],
-  ]) {
-    const lostTo = (value) => lost({ settings: { [flag]: hosts } }, { settings: { [flag]: value } });
-    for (const value of kept) assert.deepEqual(lostTo(value), [], `${flag}: ${value}`);
+    ['auto-compaction-retention', '1h', ['60m'], ['5m', undefined]],
+    ['auto-compaction-retention', undefined, [undefined], ['1s']],
+    ['auto-compaction-retention', 0, ['0'], [undefined]],
+  ] as const) {
+    const to = (value) => losses({ settings: { [flag]: hosts } }, { settings: { [flag]: value } });
+    for (const value of kept) assert.deepEqual(to(value), [], `${flag}: ${value}`);
     for (const value of changed)
-      assert.deepEqual(lostTo(value), [`settings['${flag}']`], `${flag}: ${value}`);
+      assert.deepEqual(
+        to(value).map((loss) => loss.split(' ')[1]),
+        [`settings['${flag}']`],
+        `${flag}: ${value}`,
+      );
   }
-  assert.deepEqual(lost({}, { settings: { 'quota-backend-bytes': '1GiB' } }), []);
-  assert.deepEqual(lost({ replication: 'nilext' }, { settings: { replication: 'nilext' } }), []);
+  const small = { memoryBudgetBytes: 2 ** 26 };
+  assert.deepEqual(losses(small, {}), []);
+  assert.deepEqual(losses({}, small), ['lower memoryBudgetBytes from 1073741824 to 67108864']);
 });
 
-test("the host's state has no path, and nothing that depends on the cluster secret", () => {
-  const plain = configure({ dataDir: 'data' });
-  const [one, other] = ['one', 'other'].map((clusterSecret) =>
-    essentialOptionsOf({ clusterSecret, settings: { 'audit-log': '/private/file' } }, plain),
-  );
-  assert.deepEqual(one, other);
-  assert.doesNotMatch(JSON.stringify(one), /private/);
-  assert.deepEqual(findLostOptions(essential({}), one), ['clusterSecret', "settings['audit-log']"]);
+test('a handover may bring TLS with the first listener, but may not change that of a listener', () => {
+  const settings = { 'cert-file': '/private/cert', 'key-file': '/private/key' };
+  const host = { listenClientUrls: ['https://127.0.0.1:1'], settings };
+  const mutual = { ...host, settings: { ...settings, 'client-cert-auth': true, 'trusted-ca-file': 'ca' } };
+  assert.deepEqual([losses({}, mutual), losses(host, host)], [[], []]);
+  assert.deepEqual(losses(host, mutual), ['change TLS for clients']);
+  assert.doesNotMatch(sent(host), /private/);
+});
+
+test("a handover must keep the cluster secret, which is not in the host's state", () => {
+  const plain = { members: { a: '127.0.0.1:1' } };
+  const [one, other] = ['a', 'b'].map((digit) => ({
+    ...plain,
+    clusterSecret: `quorate-secret-1-${digit.repeat(16)}`,
+  }));
+  assert.deepEqual(losses(one, { ...plain, clusterSecret: Buffer.from(one.clusterSecret) }), []);
+  assert.deepEqual(losses(one, other), ['change clusterSecret']);
+  assert.ok(losses(plain, one).includes('change clusterSecret'));
+  assert.doesNotMatch(sent(one), /aaaa|97,97/);
 });

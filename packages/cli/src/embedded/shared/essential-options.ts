@@ -1,60 +1,97 @@
-/** The options of a host on which callers may depend. A handover must keep them, because the host's program did not ask for it. */
+/**
+ * The options of a member on which callers may depend, with their defaults. A handover must keep them, because the host's program
+ * did not ask for it. The options that are missing here name the member, act on its start or its backup, or only tune it.
+ */
 import { createHash } from 'node:crypto';
 import type { ServerConfiguration } from '@quorate/server/configuration';
-import type { OpenMemberOptions } from '../member-options.ts';
-import { optionOfFlag } from '../option-words.ts';
+import { defaultBudgetBytes } from '@quorate/server/internal/memory-budget';
+import { flagNames, optionOfFlag } from '../option-words.ts';
 
 /**
- * By the name of the flag: the number of a limit, or else a digest of each comma-separated part of the value. Digests keep paths
- * out of the host's state, which every user can read on Windows.
+ * By the name of a flag, or of a group of flags: a limit, which may rise, or the digests of values, which must all stay. Digests keep
+ * paths and the cluster secret out of the host's state, which every user can read on Windows.
  */
 export type EssentialOptions = Readonly<Record<string, number | readonly string[]>>;
 
-/** The flags on which no caller depends. */
-const dispensableFlags: readonly RegExp[] = [
-  // They name the member, or act only on a start or a backup.
-  /^(data-dir|name|initial-.*|force-new-cluster|start-empty|allow-plaintext|wait-for-backup|backup-.*)$/,
-  // They tune logs and timing.
-  /^(log-.*|slow-request-threshold|heartbeat-interval|corruption-check-interval|election-.*|leader-priority)$/,
-  // They tune memory and storage.
-  /^(memory-budget-bytes|snapshot-.*|engine)$/,
-];
+/** Stands for a URL with port 0. No other host would get the same port. */
+const chosenPort = 'port 0';
 
-export function essentialOptionsOf(
-  options: OpenMemberOptions,
-  { maxRequestBytes, maxTxnOps, quotaBackendBytes }: ServerConfiguration,
-): EssentialOptions {
-  const ofOptions = Object.entries(optionOfFlag).map(([flag, option]): [string, unknown] => [
-    flag,
-    options[option as keyof OpenMemberOptions],
-  ]);
-  const given: Record<string, readonly string[]> = {};
-  for (const [flag, value] of [...ofOptions, ...Object.entries(options.settings ?? {})]) {
-    const text = String(value ?? '');
-    if (text === '' || dispensableFlags.some((each) => each.test(flag))) continue;
-    // `clusterSecret` can be the secret itself, so only its presence counts.
-    given[flag] = flag === 'cluster-secret-file' ? [] : text.split(',').map(digestOf);
-  }
+export function essentialOptionsOf(member: ServerConfiguration): EssentialOptions {
+  const { maxRequestBytes, auditLog } = member;
   return {
-    ...given,
-    // Requests also depend on the defaults of these two limits.
     'max-request-bytes': maxRequestBytes,
-    'max-txn-ops': maxTxnOps,
-    ...('quota-backend-bytes' in given && { 'quota-backend-bytes': quotaBackendBytes }),
+    'max-txn-ops': member.maxTxnOps,
+    'quota-backend-bytes': member.quotaBackendBytes,
+    // The default counts as its maximum, so that equal options agree in containers of different sizes.
+    'memory-budget-bytes': member.memoryBudgetBytes ?? defaultBudgetBytes(Infinity, maxRequestBytes, true),
+    'auto-compaction-retention': digests([member.autoCompaction, member.usesDefaultRetention]),
+    'quota-compaction': digests(member.quotaCompaction),
+    'watch-progress-notify-interval': digests(member.watchProgressNotifyInterval),
+    replication: digests(member.replication),
+    reads: digests(member.reads),
+    'hold-cluster-version': digests(member.holdClusterVersion),
+    'cluster-version-delay': digests(member.clusterVersionDelay),
+    'client-snapshot-format': digests(member.clientSnapshotFormat ?? 'quorate'),
+    'auth-token': digests(member.authToken),
+    'auth-token-ttl': member.authTokenTtl,
+    'password-hash': digests(member.passwordHash),
+    ...(auditLog !== null && {
+      'audit-log': digests(auditLog),
+      'audit-log-calls': digests(member.auditLogCalls),
+    }),
+    ...ofListeners(member),
   };
 }
 
-/** The host's options that `own` lacks, lowers or changes, by their names in `openMember`. A longer list loses nothing. */
-export function findLostOptions(own: EssentialOptions, host: EssentialOptions): readonly string[] {
-  const lost = Object.entries(host).filter(([flag, theirs]) => {
-    const ours = own[flag];
-    return typeof theirs === 'number'
-      ? typeof ours !== 'number' || ours < theirs
-      : typeof ours !== 'object' || theirs.some((part) => !ours.includes(part));
-  });
-  return lost.map(([flag]) => optionOfFlag[flag] ?? `settings['${flag}']`);
+/** These options count only in a host that listens, so a process that adds the first listener may choose them freely. */
+function ofListeners(member: ServerConfiguration): EssentialOptions {
+  const secret = member.clusterSecret?.content?.() ?? member.clusterSecret?.file;
+  const fronts = {
+    'listen-client-urls': addresses(member.listenClientUrls),
+    'listen-client-http-urls': addresses(member.listenClientHttpUrls),
+    'listen-metrics-urls': addresses(member.listenMetricsUrls),
+    'memcached-url': addresses(member.memcachedUrl),
+  };
+  return {
+    ...fronts,
+    ...(Object.values(fronts).flat().length > 0 && {
+      'advertise-client-urls': digests(...(member.advertiseClientUrls ?? [])),
+      cors: digests(...member.cors),
+      'host-whitelist': digests(...member.hostWhitelist),
+      console: digests(member.console),
+      'cluster-secret-file': digests(secret),
+      'TLS for clients': digests([member.clientSecurity, member.clientCertAuth, member.tls]),
+    }),
+    ...(member.memcachedUrl.length > 0 && { 'memcached-prefix': digests(member.memcachedPrefix) }),
+    ...(member.listenPeerUrls.length > 0 && {
+      'listen-peer-urls': addresses(member.listenPeerUrls),
+      'cluster-secret-file': digests(secret),
+      'TLS for peers': digests([member.peerSecurity, member.peerSkipClientSanVerification, member.tls]),
+    }),
+  };
 }
 
-function digestOf(part: string): string {
-  return createHash('sha256').update(part.trim()).digest('base64url').slice(0, 16);
+/** What callers would lose if `own` replaced the host's options. Each text continues "a handover would". */
+export function findLosses(own: EssentialOptions, host: EssentialOptions): readonly string[] {
+  return Object.entries(host).flatMap(([flag, theirs]) => {
+    const ours = own[flag] ?? [];
+    const name = optionOfFlag[flag] ?? (flagNames.includes(flag) ? `settings['${flag}']` : flag);
+    if (typeof theirs === 'number')
+      return Number(ours) >= theirs ? [] : [`lower ${name} from ${theirs} to ${Number(ours)}`];
+    if (theirs.includes(chosenPort)) return [`change the port that the system has chosen for ${name}`];
+    return typeof ours !== 'number' && theirs.every((each) => ours.includes(each)) ? [] : [`change ${name}`];
+  });
+}
+
+function addresses(urls: readonly string[]): readonly string[] {
+  return urls.flatMap((url) => (url.endsWith(':0') ? chosenPort : digests(url)));
+}
+
+function digests(...values: readonly unknown[]): readonly string[] {
+  return values.map((value) =>
+    createHash('sha256')
+      .update(JSON.stringify([value]))
+      .digest('base64url')
+      .slice(0, 16),
+  );
 }

@@ -12,7 +12,7 @@ import { backupsOf, capabilitiesOf } from './capabilities.ts';
 import { CapabilityWarnings } from './capability-warnings.ts';
 import { decideHosting, deservesHandover, unsharedTries } from './decide-hosting.ts';
 import { type DirectoryIdentity, identifyDirectory, isSameDirectory } from './directory-identity.ts';
-import { type EssentialOptions, essentialOptionsOf, findLostOptions } from './essential-options.ts';
+import { type EssentialOptions, essentialOptionsOf, findLosses } from './essential-options.ts';
 import { describeFinding, findShortage, type Found, withCause } from './findings.ts';
 import { followHost } from './follow-host.ts';
 import type { Hosting } from './hosting.ts';
@@ -94,7 +94,7 @@ export class SharedDirectory implements HostingProcess {
     this.#hosting = hosting;
     const given = capabilitiesOf(options, configuration);
     this.capabilities = [...given.keys()];
-    this.essentialOptions = essentialOptionsOf(options, configuration);
+    this.essentialOptions = essentialOptionsOf(configuration);
     this.#warnings = new CapabilityWarnings(given);
   }
 
@@ -392,9 +392,8 @@ export class SharedDirectory implements HostingProcess {
       const missing = host.filter((each) => !this.capabilities.includes(each));
       return `this process cannot take over, because it lacks that process's options for the ${missing.join(' and the ')}`;
     }
-    const lost = findLostOptions(this.essentialOptions, essentialOptions);
-    if (lost.length > 0)
-      return `this process cannot take over, because it lacks that process's value of ${lost.join(' and ')}`;
+    const losses = findLosses(this.essentialOptions, essentialOptions);
+    if (losses.length > 0) return `a handover to this process would ${losses.join(' and ')}`;
     if (this.handoverPauseSeconds === 0) return null;
     const cause = this.#handoverFailure === null ? '' : ` (${this.#handoverFailure})`;
     return `a handover has failed${cause}, so the next one waits a minute`;

@@ -285,7 +285,7 @@ test('a host keeps the member if the process with the backup lacks or lowers one
   await host.client.put('large', new Uint8Array(3_000_000), patient);
   assert.match(
     warnings.join(),
-    /backupUrl has no effect, .* lacks that process's value of settings\['max-request-bytes'\]\./,
+    /backupUrl has no effect, .* would lower settings\['max-request-bytes'\] from 4194304 to 1572864\./,
   );
   assert.deepEqual(events, ['host']);
   await open({ backupUrl, settings, ...loggerOf('service') });
