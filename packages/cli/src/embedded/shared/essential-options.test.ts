@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { resolve } from 'node:path';
 import { test } from 'node:test';
 import { configure } from '../member-configuration.ts';
 import { essentialOptionsOf, findLosses } from './essential-options.ts';
@@ -25,6 +26,9 @@ test('a handover may add listeners, but must keep each address of the host', () 
   assert.deepEqual(losses(host, { listenClientUrls: [second] }), changed);
   assert.deepEqual(losses({ listenClientUrls: [first, second] }, host), changed);
   assert.deepEqual(losses(host, { settings: { 'listen-metrics-urls': first } }), changed);
+  assert.deepEqual(losses(host, { ...host, settings: { 'advertise-client-urls': second } }), [
+    "change settings['advertise-client-urls']",
+  ]);
   const anyPort = { listenClientUrls: ['http://127.0.0.1:0'] };
   assert.deepEqual(losses({}, anyPort), []);
   assert.deepEqual(losses(anyPort, anyPort), [
@@ -44,6 +48,9 @@ test('a handover may raise a limit, and must keep other values, also where the h
     ['auto-compaction-retention', '1h', ['60m'], ['5m', undefined]],
     ['auto-compaction-retention', undefined, [undefined], ['1s']],
     ['auto-compaction-retention', 0, ['0'], [undefined]],
+    ['host-whitelist', undefined, ['*,db.example'], ['db.example']],
+    ['force-new-cluster', undefined, [false], [true]],
+    ['force-new-cluster', true, [true, undefined], []],
   ] as const) {
     const to = (value) => losses({ settings: { [flag]: hosts } }, { settings: { [flag]: value } });
     for (const value of kept) assert.deepEqual(to(value), [], `${flag}: ${value}`);
@@ -78,4 +85,27 @@ test("a handover must keep the cluster secret, which is not in the host's state"
   assert.deepEqual(losses(one, other), ['change clusterSecret']);
   assert.ok(losses(plain, one).includes('change clusterSecret'));
   assert.doesNotMatch(sent(one), /aaaa|97,97/);
+});
+
+test('a handover compares absolute paths', () => {
+  const withPaths = (path) => ({
+    listenClientUrls: [`unixs://${path('client.sock')}`],
+    settings: {
+      'cert-file': path('cert'),
+      'key-file': path('key'),
+      'trusted-ca-file': path('ca'),
+      'client-crl-file': path('crl'),
+      'audit-log': path('audit'),
+      'auth-token': `jwt,sign-method=RS256,pub-key=${path('public')},priv-key=${path('private')}`,
+    },
+  });
+  const relative = withPaths((path) => path);
+  const [same, other] = [resolve, (path) => `other/${path}`].map(withPaths);
+  assert.deepEqual(losses(relative, same), []);
+  assert.deepEqual(losses(relative, other), [
+    "change settings['auth-token']",
+    "change settings['audit-log']",
+    'change listenClientUrls',
+    'change TLS for clients',
+  ]);
 });

@@ -1,8 +1,9 @@
 /**
  * The options of a member on which callers may depend, with their defaults. A handover must keep them, because the host's program
- * did not ask for it. The options that are missing here name the member, act on its start or its backup, or only tune it.
+ * did not ask for it. The options that are missing here name the member, act on its first start or its backup, or only tune it.
  */
 import { createHash } from 'node:crypto';
+import { resolve } from 'node:path';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import { defaultBudgetBytes } from '@quorate/server/internal/memory-budget';
 import { flagNames, optionOfFlag } from '../option-words.ts';
@@ -15,6 +16,8 @@ export type EssentialOptions = Readonly<Record<string, number | readonly string[
 
 /** Stands for a URL with port 0. No other host would get the same port. */
 const chosenPort = 'port 0';
+/** The fields with a path, which is relative to the working directory of its process. */
+const pathFields = /^(certificate|key|authorities|revocations|publicKeyFile|privateKeyFile|auditLog|socket)$/;
 
 export function essentialOptionsOf(member: ServerConfiguration): EssentialOptions {
   const { maxRequestBytes, auditLog } = member;
@@ -35,8 +38,12 @@ export function essentialOptionsOf(member: ServerConfiguration): EssentialOption
     'auth-token': digests(member.authToken),
     'auth-token-ttl': member.authTokenTtl,
     'password-hash': digests(member.passwordHash),
+    // It also applies to the directory's socket.
+    'host-whitelist': digests(...member.hostWhitelist),
+    // A start with it would split the member from its cluster.
+    ...(!member.forceNewCluster && { 'force-new-cluster': digests(false) }),
     ...(auditLog !== null && {
-      'audit-log': digests(auditLog),
+      'audit-log': digests({ auditLog }),
       'audit-log-calls': digests(member.auditLogCalls),
     }),
     ...ofListeners(member),
@@ -55,9 +62,8 @@ function ofListeners(member: ServerConfiguration): EssentialOptions {
   return {
     ...fronts,
     ...(Object.values(fronts).flat().length > 0 && {
-      'advertise-client-urls': digests(...(member.advertiseClientUrls ?? [])),
+      'advertise-client-urls': digests(...(member.advertiseClientUrls ?? ['default'])),
       cors: digests(...member.cors),
-      'host-whitelist': digests(...member.hostWhitelist),
       console: digests(member.console),
       'cluster-secret-file': digests(secret),
       'TLS for clients': digests([member.clientSecurity, member.clientCertAuth, member.tls]),
@@ -84,14 +90,18 @@ export function findLosses(own: EssentialOptions, host: EssentialOptions): reado
 }
 
 function addresses(urls: readonly string[]): readonly string[] {
-  return urls.flatMap((url) => (url.endsWith(':0') ? chosenPort : digests(url)));
+  return urls.flatMap((url) => {
+    const [, scheme, socket] = /^(unixs?):\/\/(.+)/.exec(url) ?? [];
+    if (socket !== undefined) return digests({ scheme, socket });
+    return url.endsWith(':0') ? chosenPort : digests(url);
+  });
 }
 
 function digests(...values: readonly unknown[]): readonly string[] {
-  return values.map((value) =>
-    createHash('sha256')
-      .update(JSON.stringify([value]))
-      .digest('base64url')
-      .slice(0, 16),
-  );
+  return values.map((value) => {
+    const text = JSON.stringify([value], (field, each: unknown) =>
+      typeof each === 'string' && pathFields.test(field) ? resolve(each) : each,
+    );
+    return createHash('sha256').update(text).digest('base64url').slice(0, 16);
+  });
 }
