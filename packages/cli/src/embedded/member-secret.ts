@@ -6,6 +6,9 @@ import type { OpenMemberOptions } from './member-options.ts';
 
 const importSecrets = importOnce(async () => import('@quorate/certificates/internal'));
 
+/** Stands in for the path of a secret that was given as content. */
+export const secretContentName = 'clusterSecret';
+
 /** Tells the content of a file from its path. Throws a `ConfigurationError` without the value, which may be a password. */
 export function secretSourceOf({
   clusterSecret: given,
@@ -13,7 +16,7 @@ export function secretSourceOf({
   if (given === undefined) return undefined;
   if (typeof given !== 'string' || hasSecretText(given)) {
     const content = Buffer.from(given);
-    return { file: 'clusterSecret', content: () => content };
+    return { file: secretContentName, content: () => content };
   }
   if (existsSync(given)) return { file: resolve(given) };
   const message = 'is neither a cluster secret nor the path of a file; make one with "quorate secret create"';

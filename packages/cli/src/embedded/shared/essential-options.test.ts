@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
+import { mkdtempSync, rmdirSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { configure } from '../member-configuration.ts';
 import { essentialOptionsOf, findLosses } from './essential-options.ts';
@@ -108,4 +110,21 @@ test('a handover compares absolute paths', () => {
     'change listenClientUrls',
     'change TLS for clients',
   ]);
+});
+
+test("a secret's content is the same in every working directory, and a deleted directory is no error", (context) => {
+  const options = {
+    dataDir: resolve('data'),
+    members: { a: '127.0.0.1:1' },
+    clusterSecret: Buffer.alloc(64),
+  };
+  const [before, original] = [sent(options), process.cwd()];
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-'));
+  context.after(() => process.chdir(original));
+  process.chdir(tmpdir());
+  assert.equal(sent(options), before);
+  // Windows cannot delete a working directory.
+  if (process.platform !== 'win32') process.chdir(directory);
+  rmdirSync(directory);
+  assert.deepEqual(losses(options, { ...options, settings: { 'audit-log': 'audit' } }), []);
 });

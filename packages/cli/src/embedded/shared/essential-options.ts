@@ -4,8 +4,10 @@
  */
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
+import { codeOf } from '@quorate/protocol/internal/realms';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import { defaultBudgetBytes } from '@quorate/server/internal/memory-budget';
+import { secretContentName } from '../member-secret.ts';
 import { flagNames, optionOfFlag } from '../option-words.ts';
 
 /**
@@ -100,8 +102,18 @@ function addresses(urls: readonly string[]): readonly string[] {
 function digests(...values: readonly unknown[]): readonly string[] {
   return values.map((value) => {
     const text = JSON.stringify([value], (field, each: unknown) =>
-      typeof each === 'string' && pathFields.test(field) ? resolve(each) : each,
+      typeof each === 'string' && pathFields.test(field) ? absolute(each) : each,
     );
     return createHash('sha256').update(text).digest('base64url').slice(0, 16);
   });
+}
+
+function absolute(path: string): string {
+  try {
+    return path === secretContentName ? path : resolve(path);
+  } catch (error) {
+    // A process whose working directory was deleted can still be a client.
+    if (codeOf(error) === 'ENOENT') return path;
+    throw error;
+  }
 }
