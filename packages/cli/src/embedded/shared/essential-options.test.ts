@@ -31,6 +31,8 @@ test('a handover may add listeners, but must keep each address of the host', () 
   assert.deepEqual(losses(host, { ...host, settings: { 'advertise-client-urls': second } }), [
     "change settings['advertise-client-urls']",
   ]);
+  const metrics = { settings: { 'listen-metrics-urls': 'http://127.0.0.1:0' } };
+  assert.deepEqual(losses(metrics, metrics), []);
   const anyPort = { listenClientUrls: ['http://127.0.0.1:0'] };
   assert.deepEqual(losses({}, anyPort), []);
   assert.deepEqual(losses(anyPort, anyPort), [

@@ -16,7 +16,7 @@ import { flagNames, optionOfFlag } from '../option-words.ts';
  */
 export type EssentialOptions = Readonly<Record<string, number | readonly string[]>>;
 
-/** Stands for a URL with port 0. No other host would get the same port. */
+/** Marks a client URL with port 0. Programs read the chosen port from `clientUrls`, and no other host would get the same one. */
 const chosenPort = 'port 0';
 /** The fields with a path, which is relative to the working directory of its process. */
 const pathFields = /^(certificate|key|authorities|revocations|publicKeyFile|privateKeyFile|auditLog|socket)$/;
@@ -56,7 +56,9 @@ export function essentialOptionsOf(member: ServerConfiguration): EssentialOption
 function ofListeners(member: ServerConfiguration): EssentialOptions {
   const secret = member.clusterSecret?.content?.() ?? member.clusterSecret?.file;
   const fronts = {
-    'listen-client-urls': addresses(member.listenClientUrls),
+    'listen-client-urls': member.listenClientUrls.flatMap((url) =>
+      url.endsWith(':0') ? chosenPort : addresses([url]),
+    ),
     'listen-client-http-urls': addresses(member.listenClientHttpUrls),
     'listen-metrics-urls': addresses(member.listenMetricsUrls),
     'memcached-url': addresses(member.memcachedUrl),
@@ -94,8 +96,7 @@ export function findLosses(own: EssentialOptions, host: EssentialOptions): reado
 function addresses(urls: readonly string[]): readonly string[] {
   return urls.flatMap((url) => {
     const [, scheme, socket] = /^(unixs?):\/\/(.+)/.exec(url) ?? [];
-    if (socket !== undefined) return digests({ scheme, socket });
-    return url.endsWith(':0') ? chosenPort : digests(url);
+    return digests(socket === undefined ? url : { scheme, socket });
   });
 }
 
