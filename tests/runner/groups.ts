@@ -8,6 +8,7 @@ const groupSizes: readonly (readonly [path: string, files: number])[] = [
   // They change or examine their whole process.
   ['tests/system/host-process.test.ts', 1],
   ['tests/system/tracing.test.ts', 1],
+  ['tests/soak/shared/sampling.test.ts', 1],
   ['packages/cli/src/command-line/serve/heap-tuning.test.ts', 1],
   ['packages/cli/src/command-line/up/stop-signals.test.ts', 1],
 

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
+import { type HeapInfo, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Worker } from 'node:worker_threads';
 import type { Journal, Role } from './journal.ts';
@@ -27,7 +27,7 @@ export async function keepSampling(
     // The memory of dead buffers is freed in the background, and the second collection waits for that.
     await collector.collect();
     await collector.collect();
-    const heaps = await Promise.all([...threads].map(async (thread) => thread.getHeapStatistics()));
+    const heaps = (await Promise.all([...threads].map(heapOf))).filter((heap) => heap !== null);
     collectGarbage();
     collectGarbage();
     const { heapUsed, external, rss } = process.memoryUsage();
@@ -43,26 +43,47 @@ export async function keepSampling(
   }
 }
 
+/** Null if the thread ends first. */
+async function heapOf(thread: Worker): Promise<HeapInfo | null> {
+  const { promise: ended, resolve } = Promise.withResolvers<null>();
+  const onExit = (): void => resolve(null);
+  thread.once('exit', onExit);
+  try {
+    return await Promise.race([thread.getHeapStatistics(), ended]);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_WORKER_NOT_RUNNING') return null;
+    throw error;
+  } finally {
+    thread.off('exit', onExit);
+  }
+}
+
 /** Collects the garbage of the worker threads. Only the inspector can do that from outside of a thread. */
 class ThreadCollector implements Disposable {
   readonly #session = new Session();
-  readonly #sessionIds: string[] = [];
+  /** For each running thread, what ends the wait for its collection. */
+  readonly #waits = new Map<string, (() => void) | null>();
 
   static async open(): Promise<ThreadCollector> {
     const collector = new ThreadCollector();
     const session = collector.#session;
     session.connect();
-    session.on('NodeWorker.attachedToWorker', ({ params }) => collector.#sessionIds.push(params.sessionId));
+    const waits = collector.#waits;
+    session.on('NodeWorker.attachedToWorker', ({ params }) => waits.set(params.sessionId, null));
+    session.on('NodeWorker.receivedMessageFromWorker', ({ params }) => waits.get(params.sessionId)?.());
+    // A member's threads end with it, and an ended thread never answers.
+    session.on('NodeWorker.detachedFromWorker', ({ params }) => {
+      waits.get(params.sessionId)?.();
+      waits.delete(params.sessionId);
+    });
     await session.post('NodeWorker.enable', { waitForDebuggerOnStart: false });
     return collector;
   }
 
   async collect(): Promise<void> {
     const message = JSON.stringify({ id: 1, method: 'HeapProfiler.collectGarbage' });
-    for (const sessionId of this.#sessionIds) {
-      const answer = new Promise((resolve) =>
-        this.#session.once('NodeWorker.receivedMessageFromWorker', resolve),
-      );
+    for (const sessionId of this.#waits.keys()) {
+      const answer = new Promise<void>((resolve) => this.#waits.set(sessionId, resolve));
       await this.#session.post('NodeWorker.sendMessageToWorker', { sessionId, message });
       await answer;
     }
