@@ -21,6 +21,11 @@ const { durationMs, seed } = readOptions(
   'soak:untidy',
   'Runs different programs, users and releases on one shared directory through faults, and checks writes, locks and resources.',
 );
+/**
+ * V8 compiles the member's code during a process's first turns as the host, which adds a third to its heap. The second program gets
+ * these turns early, because a trend is judged in the second half of a life. They do not count towards the duration.
+ */
+const warmUpTurns = Math.min(20, Math.floor(durationMs / 90_000));
 
 report(await soak());
 
@@ -73,7 +78,11 @@ async function runFaults(
     assert.equal((await machine.lastingHost()).name, host.name, 'the long-lived host is still the host');
   }
   await host.process.call('stopSampling');
-  while (elapsedMs() < durationMs || !faults.hasRunAll || !(await hasEnoughSamples(machine, ['guest'])))
+  const remainingMs = durationMs - elapsedMs();
+  faults.addTurnsOfSecond(warmUpTurns);
+  for (let turn = 0; turn < warmUpTurns; turn += 1) await step(false);
+  const endMs = elapsedMs() + remainingMs;
+  while (elapsedMs() < endMs || !faults.hasRunAll || !(await hasEnoughSamples(machine, ['guest'])))
     await step(false);
   await second.process.call('stopSampling');
   // The last writes need a host with the backup.

@@ -69,6 +69,11 @@ export class UntidyFaults {
     return Object.keys({ ...this.#sparingHost, ...this.#endingHost }).every((name) => this.counts.has(name));
   }
 
+  /** Adds `count` turns of the second program as the host, before all other faults. */
+  addTurnsOfSecond(count: number): void {
+    this.#round.push(...Array<string>(count).fill('second program hosts'));
+  }
+
   /** Runs the next fault, and resolves to its name when the four lasting programs run again. */
   async next(sparesHost: boolean): Promise<string> {
     const faults = sparesHost ? this.#sparingHost : { ...this.#sparingHost, ...this.#endingHost };
