@@ -22,7 +22,7 @@ const { durationMs, seed } = readOptions(
   'Runs different programs, users and releases on one shared directory through faults, and checks writes, locks and resources.',
 );
 /**
- * V8 compiles the member's code during a process's first turns as the host, which adds a third to its heap. The second program gets
+ * V8 compiles the member's code during a process's first turns as the host, so its heap grows. The second program gets
  * these turns early, because a trend is judged in the second half of a life. They do not count towards the duration.
  */
 const warmUpTurns = Math.min(20, Math.floor(durationMs / 90_000));

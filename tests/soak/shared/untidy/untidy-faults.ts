@@ -29,6 +29,8 @@ const currentScripts: readonly Kind[] = [
   'root-backup-script',
 ];
 const allScripts: readonly Kind[] = [...currentScripts, 'old-script'];
+/** It has its own count, so that `hasRunAll` still waits for the turn of an ordinary round. */
+const extraTurn = 'second program hosts an extra turn';
 
 /** Each round has every fault once, in random order. No fault ends the second program, so that it lives as long as the run. */
 export class UntidyFaults {
@@ -71,7 +73,7 @@ export class UntidyFaults {
 
   /** Adds `count` turns of the second program as the host, before all other faults. */
   addTurnsOfSecond(count: number): void {
-    this.#round.push(...Array<string>(count).fill('second program hosts'));
+    this.#round.push(...Array<string>(count).fill(extraTurn));
   }
 
   /** Runs the next fault, and resolves to its name when the four lasting programs run again. */
@@ -79,7 +81,7 @@ export class UntidyFaults {
     const faults = sparesHost ? this.#sparingHost : { ...this.#sparingHost, ...this.#endingHost };
     if (this.#round.length === 0) this.#round = this.#random.shuffled(Object.keys(faults));
     const name = this.#round.pop() ?? '';
-    await faults[name]?.();
+    await (name === extraTurn ? this.#letSecondHost() : faults[name]?.());
     this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
     return name;
   }
