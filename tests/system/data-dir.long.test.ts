@@ -47,7 +47,7 @@ describe('--data-dir', { skip: process.platform === 'win32' && 'needs signals' }
       stdout,
       new RegExp(`host +ok +process ${host.pid}, release [\\d.]+; 2 processes share the store`),
     );
-    assert.match(stdout, /backup +ok +none is configured/);
+    assert.match(stdout, /backup setup +ok +none is configured/);
 
     const [port] = await freePorts(1);
     await using proxy = new RunningCommand(process.execPath, [
@@ -193,28 +193,28 @@ describe('--data-dir', { skip: process.platform === 'win32' && 'needs signals' }
         (await run(['doctor', '--json', '--data-dir', dataDir, ...patient])).stdout,
       );
       return findings
-        .filter(({ check }) => check === 'backup')
-        .map(({ severity, text }) => `${severity}: ${text}`)
+        .filter(({ check }) => check.startsWith('backup'))
+        .map(({ check, severity, text }) => `${check} ${severity}: ${text}`)
         .join('\n');
     };
     const folder = join(directory, 'snapshots');
     await mkdir(folder);
     const first = await processes.open({ settings: { 'backup-dir': folder } });
-    assert.equal(await backup(), `ok: snapshots in ${folder}, and no continuous backup`);
+    assert.equal(await backup(), `backup setup ok: snapshots in ${folder}, and no continuous backup`);
     const service = await processes.open({ backupUrl: pathToFileURL(join(directory, 'backup')).href });
     assert.match(
       await backup(),
-      new RegExp(`^failure: process ${service.pid} has backupUrl, .* process ${first.pid}, lacks`),
+      new RegExp(`^backup failure: process ${service.pid} has backupUrl, .* process ${first.pid}, lacks`),
     );
     await processes.killAll();
     const plain = await processes.open();
     assert.equal(
       await backup(),
-      `warning: an earlier host had a backup, but the host, process ${plain.pid}, has none`,
+      `backup warning: an earlier host had a backup, but the host, process ${plain.pid}, has none`,
     );
     await rm(join(dataDir, 'state/had-backup'));
     await eventually('the warning has ended', async () =>
-      assert.equal(await backup(), 'ok: none is configured'),
+      assert.equal(await backup(), 'backup setup ok: none is configured'),
     );
   });
 });

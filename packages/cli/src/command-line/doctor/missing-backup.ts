@@ -7,7 +7,8 @@ export function showMissingBackup(
   hasOldHost: boolean,
 ): readonly Finding[] {
   if (findings.some(({ check }) => check === 'backup')) return [];
-  const check = new Check('backup');
+  // Scripts take an `ok` of the check `backup` to mean that a continuous backup is running.
+  const check = new Check('backup setup');
   const diagnoses = members.flatMap(({ diagnosis }) => diagnosis ?? []);
   if (diagnoses.length === 0) return [check.ok('unknown, because no member has reported on it')];
   const settings = diagnoses.flatMap((each) => each.settings ?? []);
