@@ -12,10 +12,14 @@ function markerOf(dataDir: string): string {
   return `${dataDir}/state/had-backup`;
 }
 
+export function hadBackup(dataDir: string): boolean {
+  return existsSync(markerOf(dataDir));
+}
+
 /** Records that this host has a backup, if it has one. Rejects with the error of the system. */
 export async function recordBackup(configuration: ServerConfiguration): Promise<void> {
   const { dataDir } = configuration;
-  if (backupsOf(configuration).length === 0 || existsSync(markerOf(dataDir))) return;
+  if (backupsOf(configuration).length === 0 || hadBackup(dataDir)) return;
   try {
     await (await new NodeFileSystem(StoreOwner.of(dataDir)).open(markerOf(dataDir), 'create')).close();
   } catch (error) {

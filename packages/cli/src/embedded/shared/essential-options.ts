@@ -52,6 +52,17 @@ export function essentialOptionsOf(member: ServerConfiguration): EssentialOption
   };
 }
 
+/**
+ * What a host announces in a directory that has had a backup. Callers have already run with the memory budget and the retention of
+ * the process with the backup, so the host's mere defaults for these must not keep that process from returning.
+ */
+export function essentialAfterBackup(all: EssentialOptions, member: ServerConfiguration): EssentialOptions {
+  const options = { ...all };
+  if (member.memoryBudgetBytes === undefined) delete options['memory-budget-bytes'];
+  if (member.usesDefaultRetention === true) delete options['auto-compaction-retention'];
+  return options;
+}
+
 /** These options count only in a host that listens, so a process that adds the first listener may choose them freely. */
 function ofListeners(member: ServerConfiguration): EssentialOptions {
   const secret = member.clusterSecret?.content?.() ?? member.clusterSecret?.file;

@@ -13,9 +13,9 @@ import { readVersion } from '../../version.ts';
 import { warnOnce } from '../member-configuration.ts';
 import type { OpenMemberOptions } from '../member-options.ts';
 import { type RunningMember, runMember } from '../running-member.ts';
-import { backupConcerns, recordBackup } from './backup-concerns.ts';
+import { backupConcerns, hadBackup, recordBackup } from './backup-concerns.ts';
 import type { DirectoryIdentity } from './directory-identity.ts';
-import type { EssentialOptions } from './essential-options.ts';
+import { type EssentialOptions, essentialAfterBackup } from './essential-options.ts';
 import { type Guest, type GuestObserver, Guests } from './guests.ts';
 import { keepListening, openServer } from './shared-sockets.ts';
 import { heartbeatMs, type HostState, identityOf, toSentError } from './shared-state.ts';
@@ -50,6 +50,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
   readonly #process: HostingProcess;
   readonly #wallClock: WallClockWatch;
   readonly #guests: Guests;
+  readonly #essentialOptions: EssentialOptions;
   readonly #clients = new Set<Socket>();
   /** The connections to the client socket that wait for the member. */
   readonly #waiting = new Set<Socket>();
@@ -107,6 +108,10 @@ export class SharedHost implements DirectoryHost, GuestObserver {
     this.#process = owner;
     this.#wallClock = wallClock;
     this.#guests = new Guests(owner.capabilities, this);
+    const { configuration, essentialOptions } = owner;
+    this.#essentialOptions = hadBackup(configuration.dataDir)
+      ? essentialAfterBackup(essentialOptions, configuration)
+      : essentialOptions;
   }
 
   clockStepMs(): number {
@@ -242,7 +247,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
   }
 
   #state(): HostState {
-    const { configuration, capabilities, essentialOptions, identity } = this.#process;
+    const { configuration, capabilities, identity } = this.#process;
     const running = this.#closing.signal.aborted ? null : this.#running;
     return {
       ...identityOf(configuration),
@@ -254,7 +259,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
       trouble: running?.trouble() ?? null,
       failure: this.#announced && toSentError(this.#announced),
       capabilities,
-      essentialOptions,
+      essentialOptions: this.#essentialOptions,
       directory: identity?.file,
       isHandingOver: this.#guests.chosen !== null,
     };

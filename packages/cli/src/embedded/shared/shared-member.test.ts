@@ -293,6 +293,31 @@ test('a host keeps the member if the process with the backup lacks or lowers one
   assert.deepEqual(events, ['host', 'host stopped', 'service']);
 });
 
+test('a backup returns after a restart despite the defaults of the host, but not despite its options', async (context) => {
+  const { open, directory } = await setUp(context);
+  const { events, loggerOf } = recordHosts();
+  const warnings = recordWarnings(context);
+  const backupUrl = pathToFileURL(join(directory, 'backup'));
+  const settings = { 'auto-compaction-retention': '1h' };
+  const service = { backupUrl, memoryBudgetBytes: 2 ** 27, settings, ...loggerOf('service') };
+  const run = async (host: Partial<OpenMemberOptions>): Promise<string[]> => {
+    events.length = 0;
+    await using worker = await open({ ...host, ...loggerOf('worker') });
+    await worker.ready;
+    await using restarted = await open(service);
+    await restarted.client.put('key', 'value', patient);
+    return [...events];
+  };
+  assert.deepEqual(await run({}), ['worker']);
+  assert.match(warnings.join(), /lower memoryBudgetBytes from 1073741824 to 134217728 and change settings/);
+  const first = await open(service);
+  await first.ready;
+  await first.close();
+  assert.deepEqual(await run({}), ['worker', 'worker stopped', 'service']);
+  assert.deepEqual(await run({ memoryBudgetBytes: 2 ** 30 }), ['worker']);
+  assert.deepEqual(await run({ settings: { 'auto-compaction-retention': 0 } }), ['worker']);
+});
+
 test('a process with mayHost: false creates nothing, never hosts, and waits for each host', async (context) => {
   const { open, dataDir, directory } = await setUp(context);
   await assert.rejects(open({ mayHost: false, shared: false }), {
