@@ -5,6 +5,7 @@ import type { ServerConfiguration } from '@quorate/server/configuration';
 import { StoreOwner } from '@quorate/storage/internal/owner';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { backupsOf } from './capabilities.ts';
+import { remedyFor } from './capability-warnings.ts';
 import type { Introduction } from './shared-state.ts';
 
 /** An empty file. It outlasts all processes, so that a later host without a backup can tell. */
@@ -34,12 +35,16 @@ export function backupConcerns(
 ): diagnostics.Concern[] {
   const running = backupsOf(configuration);
   const host = `the host, process ${process.pid}`;
-  const remedy = 'Give the option to every process, or give mayHost: false to those without it.';
-  for (const { pid, backups } of guests) {
+  for (const { pid, backups, displacedBackups } of guests) {
     const missing = backups.find((option) => !running.includes(option));
-    if (missing === undefined) continue;
-    const text = `process ${pid} has ${missing}, but that backup is not running, because ${host}, lacks the option`;
-    return [{ check: 'backup', isFailure: true, text, advice: remedy }];
+    const stopped = missing ?? displacedBackups?.[0];
+    if (stopped === undefined) continue;
+    const [cause, needed] =
+      missing === undefined
+        ? ['has another value for it', 'the same value']
+        : ['lacks the option', 'the option'];
+    const text = `process ${pid} has ${stopped}, but that backup is not running, because ${host}, ${cause}`;
+    return [{ check: 'backup', isFailure: true, text, advice: `${remedyFor(needed)}.` }];
   }
   const marker = markerOf(configuration.dataDir);
   if (running.length > 0 || !existsSync(marker)) return [];

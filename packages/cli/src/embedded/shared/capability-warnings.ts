@@ -1,7 +1,7 @@
 import type { Capability, GivenCapabilities } from './capabilities.ts';
 
 /** A rolling deployment changes the options of all processes within this time, and should cause no warning. */
-const patienceMs = 60_000;
+export const patienceMs = 60_000;
 
 /** An open member, as one process sees it. */
 export type SeenHost = {
@@ -22,6 +22,10 @@ const consequences: Readonly<Record<Capability, string>> = {
   engine: 'The member uses the default engine',
   quota: 'The member has the default quota',
 };
+
+export function remedyFor(option: string): string {
+  return `Give ${option} to every process, or give mayHost: false to those without it`;
+}
 
 /** Finds out when a process must be told that the member runs without one of its options. It tells of each at most once. */
 export class CapabilityWarnings {
@@ -59,8 +63,6 @@ export class CapabilityWarnings {
   #findLacking({ pid, capabilities, isSelf, obstacle }: SeenHost): ReadonlyMap<Capability, string> {
     const lacking = new Map<Capability, string>();
     if (capabilities === undefined) return lacking;
-    const remedyFor = (option: string): string =>
-      `Give ${option} to every process, or give mayHost: false to those without it`;
     for (const [capability, option] of this.#own) {
       if (capabilities.includes(capability)) continue;
       const reason = capability === 'backup' && obstacle !== null ? `, and ${obstacle}` : '';

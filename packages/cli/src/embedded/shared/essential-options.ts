@@ -111,7 +111,7 @@ function addresses(urls: readonly string[]): readonly string[] {
   });
 }
 
-function digests(...values: readonly unknown[]): readonly string[] {
+export function digests(...values: readonly unknown[]): readonly string[] {
   return values.map((value) => {
     const text = JSON.stringify([value], (field, each: unknown) =>
       typeof each === 'string' && pathFields.test(field) ? absolute(each) : each,
@@ -120,7 +120,7 @@ function digests(...values: readonly unknown[]): readonly string[] {
   });
 }
 
-function absolute(path: string): string {
+export function absolute(path: string): string {
   try {
     return path === secretContentName ? path : resolve(path);
   } catch (error) {

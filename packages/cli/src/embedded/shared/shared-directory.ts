@@ -16,6 +16,7 @@ import { type EssentialOptions, essentialOptionsOf, findLosses } from './essenti
 import { describeFinding, findShortage, type Found, withCause } from './findings.ts';
 import { followHost } from './follow-host.ts';
 import type { Hosting } from './hosting.ts';
+import { OwnBackups } from './own-backups.ts';
 import type { HostingProcess, SharedHost } from './shared-host.ts';
 import {
   findMismatch,
@@ -53,6 +54,7 @@ export class SharedDirectory implements HostingProcess {
   readonly configuration: ServerConfiguration;
   readonly capabilities: readonly string[];
   readonly essentialOptions: EssentialOptions;
+  readonly backups: OwnBackups;
   identity: DirectoryIdentity | null = null;
   /** Null if this process may not host. */
   readonly #hosting: Hosting | null;
@@ -95,6 +97,7 @@ export class SharedDirectory implements HostingProcess {
     const given = capabilitiesOf(options, configuration);
     this.capabilities = [...given.keys()];
     this.essentialOptions = essentialOptionsOf(configuration);
+    this.backups = new OwnBackups(configuration);
     this.#warnings = new CapabilityWarnings(given);
   }
 
@@ -310,7 +313,7 @@ export class SharedDirectory implements HostingProcess {
     return process.platform === 'win32' && directory !== undefined && directory !== this.identity?.file;
   }
 
-  #introduce(socket: Socket, asksForHandover: boolean): void {
+  #introduce(socket: Socket, asksForHandover: boolean, displacedBackups: readonly string[] = []): void {
     // A host that is paused reads nothing.
     if (socket.writableLength > 0) return;
     const { capabilities } = this;
@@ -319,6 +322,7 @@ export class SharedDirectory implements HostingProcess {
     const introduction: Introduction = {
       pid: process.pid,
       backups: backupsOf(this.configuration),
+      displacedBackups,
       mayHost,
       capabilities,
       openedMs: this.#openedMs,
@@ -377,11 +381,12 @@ export class SharedDirectory implements HostingProcess {
     if (wantsHandover && state.isReady) this.#introduce(socket, true);
     const waits = wantsHandover && (state.isReady || state.members === '');
     if (!waits || (this.#handoverWaits += 1) > handoverWaitsMax) this.view.open();
-    const due = this.#warnings.see(
-      { pid, capabilities, isSelf: socket === null, obstacle },
-      performance.now(),
-    );
+    const [isSelf, nowMs] = [socket === null, performance.now()];
+    const due = this.#warnings.see({ pid, capabilities, isSelf, obstacle }, nowMs);
     for (const { message, code } of due) warnOnce(message, code);
+    for (const message of this.backups.see(state, isSelf, nowMs)) warnOnce(message, 'QUORATE_BACKUP');
+    const { displaced } = this.backups;
+    if (socket !== null && displaced.length > 0) this.#introduce(socket, false, displaced);
   }
 
   /** Why this process does not ask this host for a handover. Null if it does. */

@@ -17,6 +17,7 @@ import { backupConcerns, hadBackup, recordBackup } from './backup-concerns.ts';
 import type { DirectoryIdentity } from './directory-identity.ts';
 import { type EssentialOptions, essentialAfterBackup } from './essential-options.ts';
 import { type Guest, type GuestObserver, Guests } from './guests.ts';
+import type { OwnBackups } from './own-backups.ts';
 import { keepListening, openServer } from './shared-sockets.ts';
 import { heartbeatMs, type HostState, identityOf, toSentError } from './shared-state.ts';
 
@@ -29,6 +30,7 @@ export interface HostingProcess {
   readonly configuration: ServerConfiguration;
   readonly capabilities: readonly string[];
   readonly essentialOptions: EssentialOptions;
+  readonly backups: OwnBackups;
   readonly identity: DirectoryIdentity | null;
   /** See `HostState`. */
   readonly handoverPauseSeconds: number;
@@ -247,7 +249,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
   }
 
   #state(): HostState {
-    const { configuration, capabilities, identity } = this.#process;
+    const { configuration, capabilities, backups, identity } = this.#process;
     const running = this.#closing.signal.aborted ? null : this.#running;
     return {
       ...identityOf(configuration),
@@ -260,6 +262,7 @@ export class SharedHost implements DirectoryHost, GuestObserver {
       failure: this.#announced && toSentError(this.#announced),
       capabilities,
       essentialOptions: this.#essentialOptions,
+      backups: backups.targets,
       directory: identity?.file,
       isHandingOver: this.#guests.chosen !== null,
     };

@@ -293,6 +293,31 @@ test('a host keeps the member if the process with the backup lacks or lowers one
   assert.deepEqual(events, ['host', 'host stopped', 'service']);
 });
 
+test('a process whose backup does not run beside that of the host warns, and the diagnosis fails', async (context) => {
+  const { open, directory } = await setUp(context);
+  const warnings = recordWarnings(context);
+  const urlOf = (name: string) => ({ backupUrl: pathToFileURL(join(directory, name)) });
+  const { client } = await open(urlOf('first'));
+  const failures = async (): Promise<string> => {
+    const { concerns } = await client.diagnose(client.endpoints[0], patient);
+    return concerns
+      .flatMap(({ check, isFailure, text }) => (check === 'backup' && isFailure ? text : []))
+      .join();
+  };
+  await open(urlOf('first'));
+  await open(urlOf('second'));
+  assert.deepEqual([warnings, await failures()], [[], '']);
+  const now = performance.now.bind(performance);
+  context.mock.method(performance, 'now', () => now() + 60_000);
+  while (!/has backupUrl, .* has another value/.test(await failures()))
+    await sleep(50, null, { signal: context.signal });
+  await open({ settings: { 'backup-dir': join(directory, 'snapshots') } });
+  assert.match(
+    warnings.join(),
+    /backupUrl has no effect, .* another value.*'backup-dir'.* has only backupUrl/,
+  );
+});
+
 test('a backup returns after a restart despite the defaults of the host, but not despite its options', async (context) => {
   const { open, directory } = await setUp(context);
   const { events, loggerOf } = recordHosts();

@@ -15,6 +15,12 @@ export type SharedIdentity = {
   readonly members: string;
 };
 
+/**
+ * For each option of `backupsOf`, the digests of the spellings of its URL or folder. Two processes have the same target if they have
+ * a digest in common.
+ */
+export type BackupTargets = Record<string, readonly string[]>;
+
 export type HostState = SharedIdentity & {
   /** The id of the host's process. Just after a takeover, the lock may still name the previous host. */
   readonly pid: number;
@@ -29,6 +35,8 @@ export type HostState = SharedIdentity & {
   /** A host of release 0.7.0 sends none of the following fields. */
   readonly capabilities?: readonly string[];
   readonly essentialOptions?: EssentialOptions;
+  /** A host of release 0.8.0 does not send it either. */
+  readonly backups?: BackupTargets;
   readonly release?: string;
   /** The host and all that are connected to it. */
   readonly processes?: number;
@@ -43,11 +51,13 @@ export type HostState = SharedIdentity & {
   readonly isChosen?: true;
 };
 
-/** A process sends this, as one line of JSON, when it has connected, and again to ask for a handover. */
+/** A process sends this, as one line of JSON, when it has connected, and again to ask for a handover or to report `displacedBackups`. */
 export type Introduction = {
   readonly pid: number;
   /** See `backupsOf`. */
   readonly backups: readonly string[];
+  /** See `OwnBackups.displaced`. A process of release 0.8.0 does not send it. */
+  readonly displacedBackups?: readonly string[];
   readonly mayHost: boolean;
   readonly capabilities: readonly string[];
   /** When the process called `openMember`, by the machine's monotonic clock. */
