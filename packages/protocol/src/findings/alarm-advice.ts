@@ -1,3 +1,5 @@
+import { shellWord } from './shell-word.ts';
+
 export type AlarmType = 'NOSPACE' | 'CORRUPT' | 'STALE' | 'UNKNOWN';
 
 /** What to do about an alarm. */
@@ -13,7 +15,7 @@ export const alarmAdvice: Readonly<Record<AlarmType, string>> = {
 
 /** What to do about the alarm NOSPACE of a member that does not answer. */
 export function silentAlarmAdvice(name: string): string {
-  return `${name} does not answer, so it cannot clear its alarm, which blocks writes on all members. Start it, remove it ("quorate member remove ${name}"), or run "quorate alarm disarm".`;
+  return `${name} does not answer, so it cannot clear its alarm, which blocks writes on all members. Start it, remove it ("quorate member remove ${shellWord(name)}"), or run "quorate alarm disarm".`;
 }
 
 const stalePrefix = 'alarm STALE: the cluster serves nothing, because ';

@@ -28,7 +28,8 @@ test('a held cluster version is shown, and raised by the command', async (contex
   assert.match(await run('status'), /^cluster version 1; 6 is held back by a$/m);
   const { stdout } = await runCommand(['doctor', '-e', member.clientUrls[0] ?? '']);
   assert.match(stdout, /^cluster version +warning +1; 6 is held back by a$/m);
-  assert.match(stdout, /^cluster version: .*"quorate cluster-version raise"/m);
+  const offered = /^cluster version: .*"(quorate cluster-version raise.*)"/m.exec(stdout)?.[1];
+  assert.equal(offered, `quorate cluster-version raise --endpoints ${member.clientUrls[0]}`);
   await assert.rejects(member.client.roles.add('readers'), { code: 'cluster-version-too-low' });
 
   assert.match(await run('cluster-version', 'raise'), /from 1 to 6\nYou can no longer roll back/);

@@ -13,6 +13,7 @@ import { formatFindings } from '../doctor/format-findings.ts';
 import { findTwoTimelines } from '../doctor/history-id-check.ts';
 import { checkMember } from '../doctor/member-checks.ts';
 import { showMissingBackup } from '../doctor/missing-backup.ts';
+import { addressCommands } from '../doctor/offered-commands.ts';
 import { ServiceProbe } from '../doctor/service.ts';
 import { tellsOfSecret } from '../doctor/silence-advice.ts';
 import { findStale } from '../doctor/stale-check.ts';
@@ -41,7 +42,8 @@ export function addDoctor(program: Command, cli: Invocation): void {
     const survey = new Survey(cli, options, call);
     const { members, others, committed } = await examine(survey, new ServiceProbe(cli, options, call), call);
     const report = async (found: readonly Finding[]): Promise<void> => {
-      const findings = host === null ? found : [new Check('host').ok(hostText(host)), ...found];
+      const addressed = addressCommands(found, members, cli.withDefaults(options), context);
+      const findings = host === null ? addressed : [new Check('host').ok(hostText(host)), ...addressed];
       await cli.print(options, { findings, ...(host && { host }) }, formatFindings(findings, context));
       const failures = findings.filter(({ severity }) => severity === 'failure').length;
       if (failures > 0) throw new CliError(`${counted(failures, 'check')} failed`, { isReported: true });

@@ -49,7 +49,7 @@ export const connectionOptionNames: readonly (keyof ConnectionOptions)[] = [
 /** The options that say where to connect. One of them after the name of the command replaces both before it. */
 const targetNames: readonly string[] = ['endpoints', 'dataDir'];
 
-const defaultEndpoints = `127.0.0.1:${defaultClientPort}`;
+export const defaultEndpoints = `127.0.0.1:${defaultClientPort}`;
 
 /** The number of retries after a pause. It is small, so that a command soon reports that no member answers. */
 const retriesMax = 3;
