@@ -43,6 +43,6 @@ test('with default settings, history ages and times stay known across restarts',
   const { stdout } = await quorate(['doctor', '--timeout=2m'], { environment: cluster.environment() });
   assert.match(
     stdout,
-    /keeps the last 24 hours, and at least 250,?000 replaced versions; has 250,?\d{3} changes/,
+    /keeps the last 24 hours, and at least 250,?000 replaced versions; has 250,?\d{3} changes, and now reaches back about 2[56] hours/,
   );
 });

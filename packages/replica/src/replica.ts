@@ -329,6 +329,11 @@ export class Replica {
     return this.#shipper?.status() ?? null;
   }
 
+  /** @internal False if `BackupStatus.ageMs` is only a lower bound. */
+  get isBackupAgeExact(): boolean {
+    return this.#shipper?.isAgeExact ?? false;
+  }
+
   /** For metrics and checks. */
   measures(): ReplicaMeasures {
     return this.#driver.measures();

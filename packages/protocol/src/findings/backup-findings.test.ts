@@ -28,8 +28,11 @@ test('a failed upload is a warning at once, and an old backup a failure', () => 
   assert.deepEqual(found({ ...writing, problem: 'denied' }), [
     'warning: the backup in s3://b/p has failed: denied',
   ]);
-  assert.deepEqual(found({ ...writing, ageMs: 600_000 }), [
+  assert.deepEqual(found({ ...writing, ageMs: 600_000, isAgeExact: true }), [
     'failure: the backup in s3://b/p lacks the changes of the last 10 min',
+  ]);
+  assert.deepEqual(found({ ...writing, ageMs: 600_000 }), [
+    'failure: the backup in s3://b/p lacks the changes of the last 10 min at least',
   ]);
 });
 

@@ -9,6 +9,7 @@ export type BackupState = {
   readonly retentionMs: number;
   readonly isWriter: boolean;
   readonly ageMs: number;
+  readonly isAgeExact?: boolean | undefined;
   readonly oldest: BackupMoment | null;
   readonly newest: BackupMoment | null;
   readonly problem: string | null;
@@ -54,8 +55,7 @@ function judgeWriter({ name, backup }: BackupMember): BackupFinding {
     const text = `the backup in ${url} is starting, and may not have the latest state yet`;
     return { level: 'warning', text, advice: `Wait until ${name} has found or uploaded a snapshot.` };
   }
-  const age = ageMs < 120_000 ? `${Math.floor(ageMs / 1_000)} s` : `${Math.floor(ageMs / 60_000)} min`;
-  const lack = ageMs < 1_000 ? 'has failed' : `lacks the changes of the last ${age}`;
+  const lack = ageMs < 1_000 ? 'has failed' : describeLag(backup);
   const cause = problem === null ? '' : `: ${problem}`;
   const remedy = problem === null ? 'Check the speed of the bucket' : 'Fix the cause';
   return {
@@ -63,6 +63,11 @@ function judgeWriter({ name, backup }: BackupMember): BackupFinding {
     text: `the backup in ${url} ${lack}${cause}`,
     advice: `${remedy}, and read the log of ${name}, which retries by itself.${held === null ? '' : ` The backup holds ${held}.`}`,
   };
+}
+
+function describeLag({ ageMs, isAgeExact }: BackupState): string {
+  const age = ageMs < 120_000 ? `${Math.floor(ageMs / 1_000)} s` : `${Math.floor(ageMs / 60_000)} min`;
+  return `lacks the changes of the last ${age}${isAgeExact === true ? '' : ' at least'}`;
 }
 
 /** A follower reads the bucket, too, so its wrong credentials show before it leads. */
@@ -73,7 +78,7 @@ function judgeFollower(
   if (isLeader || backup === null) return [];
   if (backup.problem === null) {
     if (backup.ageMs < ageLimitsMs.warning || writerAgeMs >= ageLimitsMs.warning) return [];
-    const text = `the backup that ${name} sees in ${backup.url} lacks the changes of the last ${Math.ceil(backup.ageMs / 60_000)} min`;
+    const text = `the backup that ${name} sees in ${backup.url} ${describeLag(backup)}`;
     return [
       { level: 'warning', text, advice: 'Check that a member leads, and that all members share this place.' },
     ];

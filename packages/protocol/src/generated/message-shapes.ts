@@ -550,6 +550,7 @@ export const messageShapes: MessageShapes = {
     {"name":"oldest","property":"oldest","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.BackupMoment"},
     {"name":"newest","property":"newest","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.BackupMoment"},
     {"name":"problem","property":"problem","isRepeated":false,"oneof":null,"type":"string"},
+    {"name":"is_age_exact","property":"isAgeExact","isRepeated":false,"oneof":null,"isOptional":true,"type":"bool"},
   ],
   "quorate.v1.BackupMoment": [
     {"name":"revision","property":"revision","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},

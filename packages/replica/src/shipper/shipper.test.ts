@@ -17,6 +17,19 @@ test('the next leader continues the chain with writes that the log would have dr
   assert.deepEqual(await cluster.restored(), [12]);
 });
 
+test('the age of the backlog is only a lower bound after a restart, until an upload has caught up', async () => {
+  await using cluster = await BackedUpCluster.begin({ members: 1 });
+  cluster.bucket.isDown = true;
+  await cluster.put();
+  assert.equal(cluster.member(1).isBackupAgeExact, true);
+  await cluster.close();
+  await cluster.open(toMemberId(1n));
+  await cluster.put();
+  assert.equal(cluster.member(1).isBackupAgeExact, false);
+  cluster.bucket.isDown = false;
+  assert.equal((await cluster.shipped()).isBackupAgeExact, true);
+});
+
 test('a chain begins while there is no room for reads of clients', async () => {
   await using cluster = await BackedUpCluster.begin({ replicaLimits: { pendingReadsMax: 0 } });
   await assert.rejects(cluster.member(1).linearize({ deadlineMs: Infinity }), { code: 'overloaded' });

@@ -1,7 +1,7 @@
 import { chainStartMs } from '@quorate/backup/internal';
 import { logClockOf } from '@quorate/kv/internal';
 import { advice, adviceOf, logged } from '@quorate/protocol/internal';
-import type { MonotonicMs } from '@quorate/raft';
+import { type MonotonicMs, toLogIndex } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
 import {
@@ -134,6 +134,13 @@ export class Shipper implements Feature {
       ...this.#uploader.counts,
       ...this.#counts,
     };
+  }
+
+  /** Whether this member has led since before the oldest write that the backup lacks. Otherwise that write may be older than `ageMs`. */
+  get isAgeExact(): boolean {
+    const chain = this.#chain;
+    if (this.#role.term === null || chain === null || chain.snapshot === null) return false;
+    return this.#driver.core.termAt(toLogIndex(chain.end.index)) === this.#role.term;
   }
 
   /** See `CheckChain`. A broken chain triggers an audit, which repairs the loss of objects. */

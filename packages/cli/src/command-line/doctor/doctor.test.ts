@@ -127,6 +127,31 @@ test('a store without a retention learns what its history costs, and how to choo
   assert.match(found(9, 'default', 'all'), /"warning".*n1 keeps the last .*n2 keeps all/);
 });
 
+test('the history says how far back it reaches, which may be less than its rule', () => {
+  const found = (reachMs: number): string => {
+    const history = { rule: 'default', changes: 9, retentionMs: 86_400_000, count: 250_000, reachMs };
+    const findings = checkCluster([examined(1, { diagnosis: diagnosisOf({ history }) })], []);
+    return findings.find(({ check }) => check === 'history').text;
+  };
+  assert.match(found(754_321), /^keeps the last 24 hours, .*, and now reaches back about 12 minutes$/);
+  assert.match(found(90_500), /about 90 seconds$/);
+  assert.match(found(100_000_000), /about 27 hours$/);
+  assert.match(found(0), /less than a second$/);
+});
+
+test('a backup that has stopped is a failure', () => {
+  const backup = {
+    url: 'file:///b',
+    isWriter: true,
+    ageMs: 600_000,
+    oldest: null,
+    newest: null,
+    problem: null,
+  };
+  const members = three.map((member) => ({ ...member, diagnosis: diagnosisOf({ backup }) }));
+  assert.deepEqual(wrong(checkCluster(members, [])), ['backup failure']);
+});
+
 test('an endpoint of another cluster is a failure, even with the same cluster id', () => {
   const members = three.map((member) => ({ ...member, memberIds: [1n, 2n, 3n] }));
   const found = (other: Partial<ExaminedMember>) =>

@@ -1,8 +1,9 @@
 import type { MemberDiagnosis } from '@quorate/client';
+import type { diagnostics } from '@quorate/protocol';
 import { counted, formatBytes } from '../format/units.ts';
 import { Check, type ExaminedMember, type Finding } from './examination.ts';
 
-type History = NonNullable<MemberDiagnosis['history']>;
+type History = NonNullable<MemberDiagnosis['history']> & Pick<diagnostics.History, 'reachMs'>;
 
 /** What a version takes in the index, roughly (packages/kv/DESIGN.md, "Costs and limits"). */
 const memoryBytesPerChange = 64;
@@ -22,8 +23,8 @@ export function checkHistory(members: readonly ExaminedMember[]): readonly Findi
     return [check.found('warning', text, advice)];
   }
   const text = `keeps ${describeRule(history)}; has ${counted(history.changes, 'change')}`;
-  if (history.rule !== 'unset') return [check.ok(text)];
-  const cost = `${text} in about ${formatBytes(history.changes * memoryBytesPerChange)} of memory. Memory, disk and start time grow with every write`;
+  if (history.rule !== 'unset') return [check.ok(`${text}${describeReach(history)}`)];
+  const cost = `${text} in about ${formatBytes(history.changes * memoryBytesPerChange)} of memory${describeReach(history)}. Memory, disk and start time grow with every write`;
   const advice =
     'An upgraded or restored store has no default retention. Set --auto-compaction-retention on all members: 24h keeps a day, 0 keeps this rule.';
   if (history.changes > history.count) return [check.found('warning', cost, advice)];
@@ -35,6 +36,14 @@ function describeRule({ rule, retentionMs, count }: History): string {
   if (rule === 'periodic') return `the last ${formatDuration(retentionMs)}`;
   if (rule !== 'default') return 'all that the quota allows';
   return `the last ${formatDuration(retentionMs)}, and at least ${counted(count, 'replaced version')}`;
+}
+
+/** The quota and `quorate compact` may have left less than the rule promises. Members of 0.8.0 and earlier do not tell. */
+function describeReach({ reachMs }: History): string {
+  if (reachMs === undefined) return '';
+  const unitMs = [3_600_000, 60_000].find((each) => reachMs >= 2 * each) ?? 1_000;
+  const roundedMs = Math.floor(reachMs / unitMs) * unitMs;
+  return `, and now reaches back ${roundedMs === 0 ? 'less than a second' : `about ${formatDuration(roundedMs)}`}`;
 }
 
 function formatDuration(ms: number): string {

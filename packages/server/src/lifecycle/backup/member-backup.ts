@@ -13,7 +13,7 @@ export { loadBucketCode } from '@quorate/backup/internal/node';
 export type MemberBackup = {
   readonly options: BackupOptions;
   /** What the member tells about it. */
-  report(status: BackupStatus | null): BackupState | undefined;
+  report(status: BackupStatus | null, isAgeExact: boolean): BackupState | undefined;
   /** Looks into the bucket. Empty if it has no chain of this cluster. */
   newestChain(clusterId: bigint, signal: AbortSignal): Promise<string>;
 };
@@ -40,7 +40,8 @@ export async function openMemberBackup(
   );
   return {
     options: { bucket, sealer: createSealer(key), retentionMs, limits, logger },
-    report: (status) => (status === null ? undefined : { url, keyId, retentionMs, ...progressOf(status) }),
+    report: (status, isAgeExact) =>
+      status === null ? undefined : { url, keyId, retentionMs, isAgeExact, ...progressOf(status) },
     newestChain: async (clusterId, signal) => {
       const prefix = clusterPrefix(clusterId);
       let newest = '';

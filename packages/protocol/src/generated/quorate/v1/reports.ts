@@ -570,6 +570,8 @@ export type BackupState = {
   newest?: BackupMoment | undefined;
   /** Why the last attempt failed. Empty if it succeeded. */
   problem: string;
+  /** Unless this is true, age_ms is a lower bound, because a member counts at most from its own start. */
+  isAgeExact?: boolean | undefined;
 };
 
 export const BackupState: MessageCodec<BackupState> = {
@@ -582,12 +584,13 @@ export const BackupState: MessageCodec<BackupState> = {
     if (message.oldest !== undefined) BackupMoment.encode(message.oldest, writer.uint32(50).fork()).join();
     if (message.newest !== undefined) BackupMoment.encode(message.newest, writer.uint32(58).fork()).join();
     if (message.problem !== '') writer.uint32(66).string(message.problem);
+    if (message.isAgeExact !== undefined) writer.uint32(72).bool(message.isAgeExact);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: BackupState = { url: '', keyId: '', retentionMs: 0, isWriter: false, ageMs: 0, oldest: undefined, newest: undefined, problem: '' };
+    const message: BackupState = { url: '', keyId: '', retentionMs: 0, isWriter: false, ageMs: 0, oldest: undefined, newest: undefined, problem: '', isAgeExact: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -615,6 +618,9 @@ export const BackupState: MessageCodec<BackupState> = {
         case 66:
           message.problem = reader.string();
           break;
+        case 72:
+          message.isAgeExact = reader.bool();
+          break;
         default:
           reader.skip(tag);
       }
@@ -632,6 +638,7 @@ export const BackupState: MessageCodec<BackupState> = {
       oldest: ifPresent(base.oldest, BackupMoment.create),
       newest: ifPresent(base.newest, BackupMoment.create),
       problem: base.problem ?? '',
+      isAgeExact: base.isAgeExact ?? undefined,
     };
   },
   fromPartial: (base) => BackupState.create(base),

@@ -296,6 +296,8 @@ export type History = {
   retentionMs: number;
   /** The number of revisions to keep, or with the default retention the least number of replaced versions. */
   count: number;
+  /** How long ago the oldest kept revision with a known time was written. The quota may have cut the history short of its rule. */
+  reachMs?: number | undefined;
 };
 
 export const History: MessageCodec<History> = {
@@ -304,12 +306,13 @@ export const History: MessageCodec<History> = {
     if (message.rule !== '') writer.uint32(18).string(message.rule);
     if (message.retentionMs !== 0) writer.uint32(24).uint64(message.retentionMs);
     if (message.count !== 0) writer.uint32(32).uint64(message.count);
+    if (message.reachMs !== undefined) writer.uint32(40).uint64(message.reachMs);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: History = { changes: 0, rule: '', retentionMs: 0, count: 0 };
+    const message: History = { changes: 0, rule: '', retentionMs: 0, count: 0, reachMs: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -325,6 +328,9 @@ export const History: MessageCodec<History> = {
         case 32:
           message.count = reader.uint64Number();
           break;
+        case 40:
+          message.reachMs = reader.uint64Number();
+          break;
         default:
           reader.skip(tag);
       }
@@ -338,6 +344,7 @@ export const History: MessageCodec<History> = {
       rule: base.rule ?? '',
       retentionMs: base.retentionMs ?? 0,
       count: base.count ?? 0,
+      reachMs: base.reachMs ?? undefined,
     };
   },
   fromPartial: (base) => History.create(base),
