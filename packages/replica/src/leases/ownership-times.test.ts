@@ -29,6 +29,7 @@ class Machine implements AsyncDisposable {
   sleptMs = 0;
   /** The monotonic time of the boot. */
   bootMs = -30 * dayMs;
+  bootId = 1;
   hasAwakeClock = true;
   seenStepMs = 0;
   #host: Host = 'shared';
@@ -102,7 +103,8 @@ class Machine implements AsyncDisposable {
       now: () => {
         const awakeMs = clock.monotonicMs() - this.bootMs;
         const uptimeMs = awakeMs + this.sleptMs;
-        return { wallMs: clock.wallMs(), uptimeMs, awakeMs: this.hasAwakeClock ? awakeMs : null };
+        const { bootId, hasAwakeClock } = this;
+        return { wallMs: clock.wallMs(), uptimeMs, awakeMs: hasAwakeClock ? awakeMs : null, bootId };
       },
       write: (source, position) => {
         attempt('write');
@@ -228,6 +230,23 @@ describe('an ownership lease with a renewal file', () => {
         machine.bootMs = machine.cluster.clock.monotonicMs();
       });
       assert.equal(await machine.minutesLeft(lock), 5);
+    });
+  }
+
+  for (const [before, after, minutesLeft] of [
+    [1, 2, 6],
+    [1, 1, 10],
+    [0, 2, 10],
+    [1, 0, 10],
+  ] as const) {
+    test(`has ${minutesLeft} minutes left if the uptime is the same as 5 minutes ago, and boot id ${after} follows ${before}`, async () => {
+      await using machine = await Machine.start('shared');
+      [machine.bootId, machine.bootMs] = [before, machine.cluster.clock.monotonicMs()];
+      await machine.grant(lock);
+      await machine.restart('shared', 5, () => {
+        [machine.bootId, machine.bootMs] = [after, machine.cluster.clock.monotonicMs()];
+      });
+      assert.equal(await machine.minutesLeft(lock), minutesLeft);
     });
   }
 

@@ -24,8 +24,10 @@ export function elapsedSince({ at, ownerMaySurvive }: RenewalRecord, now: Machin
   const wallMs = Math.max(0, now.wallMs - at.wallMs);
   const runMs =
     now.awakeMs === null || at.awakeMs === null ? now.uptimeMs - at.uptimeMs : now.awakeMs - at.awakeMs;
-  // `runMs` is negative only after a reboot, which no owner survives.
-  if (ownerMaySurvive && runMs > -uptimeStepMs) return Math.min(wallMs, Math.max(0, runMs));
+  // No owner survives a reboot. The clocks show one only if the last boot had run for longer than this one.
+  const hasRebooted =
+    runMs <= -uptimeStepMs || (at.bootId !== 0 && now.bootId !== 0 && at.bootId !== now.bootId);
+  if (ownerMaySurvive && !hasRebooted) return Math.min(wallMs, Math.max(0, runMs));
   // If the machine has booted since the record, a later renewal may have missed the disk.
   return Math.min(wallMs, Math.max(now.uptimeMs, wallMs - unflushedMaxMs));
 }
@@ -42,6 +44,7 @@ export function encodeRecords(records: readonly RenewalRecord[]): Uint8Array {
     view.setFloat64(32, at.uptimeMs, true);
     view.setFloat64(40, at.awakeMs ?? -1, true);
     view.setUint8(48, Number(ownerMaySurvive));
+    view.setUint32(52, at.bootId, true);
     view.setUint32(checksumAt, crc32(content.subarray(start, start + checksumAt)), true);
   }
   return content;
@@ -61,6 +64,7 @@ export function* decodeRecords(content: Uint8Array): Generator<RenewalRecord> {
         wallMs: view.getFloat64(24, true),
         uptimeMs: view.getFloat64(32, true),
         awakeMs: awakeMs < 0 ? null : awakeMs,
+        bootId: view.getUint32(52, true),
       },
       ownerMaySurvive: view.getUint8(48) === 1,
     };

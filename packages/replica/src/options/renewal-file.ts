@@ -8,6 +8,8 @@ export type MachineTime = {
    * such clock.
    */
   readonly awakeMs: number | null;
+  /** The CRC-32 of the kernel's boot id, or 0 if that is unknown. */
+  readonly bootId: number;
 };
 
 /**

@@ -3,6 +3,7 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { crc32 } from 'node:zlib';
 import { silentLogger } from '@quorate/replica/testing';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { NodeRenewalFile } from './node-renewal-file.ts';
@@ -54,4 +55,11 @@ test('a folder or a link in its place is not used', {
   await writeFile(join(directory, 'target'), '');
   await symlink('target', path);
   assert.equal(await open(true), null);
+});
+
+test('tells the boot id on Linux', { skip: process.platform !== 'linux' }, async (context) => {
+  const file = await (await setUp(context)).open(true);
+  context.after(() => file?.close());
+  const id = await readFile('/proc/sys/kernel/random/boot_id', 'utf8');
+  assert.equal(file?.now().bootId, crc32(id.trim()));
 });

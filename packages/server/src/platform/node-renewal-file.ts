@@ -3,7 +3,7 @@ import { uptime } from 'node:os';
 import type { Logger } from '@quorate/replica';
 import type { MachineTime, RenewalFile } from '@quorate/replica/internal';
 import type { FileSystem } from '@quorate/storage';
-import { diskErrorCode } from '@quorate/storage/internal';
+import { crc32, diskErrorCode } from '@quorate/storage/internal';
 
 export type RenewalFileOptions = Pick<RenewalFile, 'hasOutsideOwners' | 'clockStepMs'> & {
   readonly fileSystem: FileSystem;
@@ -22,6 +22,7 @@ export class NodeRenewalFile implements RenewalFile {
   readonly hasOutsideOwners: boolean;
   readonly clockStepMs: () => number;
   readonly #descriptor: number;
+  readonly #bootId: number = readBootId();
 
   /** Opens the file in the directory of the state machine. Null if there is none, or if it cannot be used. Never rejects. */
   static async open(directory: string, options: RenewalFileOptions): Promise<NodeRenewalFile | null> {
@@ -70,7 +71,7 @@ export class NodeRenewalFile implements RenewalFile {
     const ageMs = process.uptime() * 1000;
     const hrtimeMs = Number(process.hrtime.bigint()) / 1e6;
     const awakeMs = hrtimeMs - ageMs > bootLeadMinMs ? hrtimeMs : null;
-    return { wallMs: Date.now(), uptimeMs: uptime() * 1000, awakeMs };
+    return { wallMs: Date.now(), uptimeMs: uptime() * 1000, awakeMs, bootId: this.#bootId };
   }
 
   write(source: Uint8Array, position: number): void {
@@ -84,5 +85,16 @@ export class NodeRenewalFile implements RenewalFile {
 
   close(): void {
     closeSync(this.#descriptor);
+  }
+}
+
+/** See `MachineTime.bootId`. Only Linux has one, and a sandbox may hide it or put an empty file in its place. */
+function readBootId(): number {
+  if (process.platform !== 'linux') return 0;
+  try {
+    return crc32(readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
+  } catch {
+    // Without the id, a lease only lasts longer. Runtimes differ in the errors by which they deny access.
+    return 0;
   }
 }
