@@ -1,4 +1,4 @@
-/** The packed file, with the test runners and the compiler that its users have. */
+/** The packed file, with the test runners, the HTTP mocks and the compiler that its users have. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ const directory = await TemporaryDirectory.create();
 const write = (name: string, text: string): Promise<void> => writeFile(join(directory.path, name), text);
 
 before(async () => {
-  const tools = ['jest@30.5.2', 'vitest@4.1.12', 'typescript@5.9.3'];
+  const tools = ['jest@30.5.2', 'vitest@4.1.12', 'typescript@5.9.3', 'nock@15.0.7', 'msw@3.0.13'];
   await installInto(directory.path, ['--ignore-scripts', await packPackage(directory.path), ...tools]);
 });
 after(() => directory[Symbol.asyncDispose]());
@@ -98,6 +98,49 @@ test('members and clients work in Vitest', async () => {
   const report = await node('node_modules/vitest/vitest.mjs', 'run', 'vitest.test', ...flags);
   assert.equal(JSON.parse(report).numPassedTests, 8);
 });
+
+/** Each refuses every HTTP request. */
+const mocks = {
+  nock: "(await import('nock')).default.disableNetConnect();",
+  MSW: `const { http, HttpResponse } = await import('msw');
+    (await import('msw/node')).setupServer(http.all('*', () => HttpResponse.error())).listen();`,
+};
+
+for (const [name, mock] of Object.entries(mocks)) {
+  test(`members open, share a directory and take over from a killed host beside ${name}`, async () => {
+    const program = `
+      import assert from 'node:assert/strict';
+      import { fork } from 'node:child_process';
+      import { once } from 'node:events';
+      import { openMember } from 'quorate';
+      ${mock}
+      const slow = { timeoutMs: 120_000 };
+      // The path is too long for the address of a socket.
+      const dataDir = '${name}-' + 'x'.repeat(110);
+      const options = { dataDir, listenClientUrls: ['unix://${join(directory.path, name)}.sock'] };
+      if (process.send) {
+        await (await openMember({ ...options, shared: true })).client.increment('n', 1, slow);
+        process.on('disconnect', () => process.exit()).send('open');
+      } else {
+        for (const thread of [false, true]) {
+          const host = fork(import.meta.filename);
+          await once(host, 'message');
+          await assert.rejects(openMember({ dataDir }), { code: 'locked' });
+          const guest = await openMember({ ...options, shared: true, thread });
+          assert.match(await guest.metrics(), /^grpc_server_handled_total/m);
+          host.kill('SIGKILL');
+          await once(host, 'exit');
+          await guest.client.increment('n', 1, slow);
+          await guest.close();
+        }
+        const alone = await openMember(options);
+        console.log((await alone.client.get('n', slow)).text());
+        await alone.close();
+      }`;
+    await write('mocked.mjs', program);
+    assert.equal(await node('mocked.mjs'), '4\n');
+  });
+}
 
 for (const module of ['commonjs', 'node16']) {
   test(`TypeScript 5 finds every export from CommonJS with module ${module}`, async () => {

@@ -19,6 +19,19 @@ export function withSocketPath<Result>(path: string, use: (name: string) => Resu
   return use(directory === null ? path : `${directory.path}/${basename(path)}`);
 }
 
+/**
+ * Calls `connect`, which opens one connection, out of sight of the HTTP mocks nock and MSW. They take over every socket, report
+ * `connect` or `secureConnect` at once, and really connect only after the first write, when a name from `withSocketPath` has
+ * expired. Both exempt their own connections through this global.
+ */
+export function unmocked<Result>(connect: () => Result): Result {
+  const exemption: { run?(work: () => Result): Result } | undefined = Reflect.get(
+    globalThis,
+    '__MSW_INTERNAL_CONNECTION_CONTEXT',
+  );
+  return exemption?.run === undefined ? connect() : exemption.run(connect);
+}
+
 function pipeIn(file: string): string | null {
   const name = unlessRefused(() => readFileSync(file, 'utf8'));
   return name !== null && pipeName.test(name) ? name : null;

@@ -1,4 +1,4 @@
-import { withSocketPath } from '@quorate/grpc/internal/socket-path';
+import { unmocked, withSocketPath } from '@quorate/grpc/internal/socket-path';
 import type { Endpoint } from './endpoint.ts';
 
 type SocketAddress = { readonly path: string } | { readonly host: string; readonly port: number };
@@ -6,7 +6,9 @@ type SocketAddress = { readonly path: string } | { readonly host: string; readon
 /** Calls `connect` with the options that `net.connect` or `tls.connect` needs for an endpoint. It must connect before it returns. */
 export function withAddress<Result>(endpoint: Endpoint, connect: (address: SocketAddress) => Result): Result {
   const { path, host, ip = host, port } = endpoint;
-  return path === undefined
-    ? connect({ host: ip, port })
-    : withSocketPath(path, (short) => connect({ path: short }));
+  return unmocked(() =>
+    path === undefined
+      ? connect({ host: ip, port })
+      : withSocketPath(path, (short) => connect({ path: short })),
+  );
 }

@@ -3,10 +3,11 @@
  * nothing of the server, and can change in any release. On Windows they are named pipes, and each file has the name of its pipe.
  */
 import { once } from 'node:events';
+import { constants } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { withSocketPath } from '@quorate/grpc/internal/socket-path';
+import { unmocked, withSocketPath } from '@quorate/grpc/internal/socket-path';
 import { codeOf } from '@quorate/protocol/internal/realms';
 
 export { withSocketPath };
@@ -40,7 +41,7 @@ export type HostCall =
  */
 export async function callHost(dataDir: string, socketOf = hostSocketOf): Promise<HostCall> {
   try {
-    const socket = withSocketPath(socketOf(dataDir), (path) => connect({ path }));
+    const socket = withSocketPath(socketOf(dataDir), (path) => unmocked(() => connect({ path })));
     // The event `close` follows every error, and that is all that the caller needs later.
     socket.on('error', () => socket.destroy());
     await once(socket, 'connect');
@@ -63,7 +64,8 @@ export function lacksDescriptors(error: unknown): boolean {
 
 /** The process that took the directory's lock last, such as `process 7`. Null if that is unknown. It may have been killed since. */
 export async function lastHolderOf(dataDir: string): Promise<string | null> {
-  const [read] = await Promise.allSettled([readFile(join(dataDir, 'lock.pid'), 'utf8')]);
+  const flag = constants.O_RDONLY | constants.O_NOFOLLOW;
+  const [read] = await Promise.allSettled([readFile(join(dataDir, 'lock.pid'), { encoding: 'utf8', flag })]);
   const id = read.status === 'fulfilled' ? read.value.trim() : '';
   return /^\d+$/.test(id) ? `process ${id}` : null;
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { lstat, unlink } from 'node:fs/promises';
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { unmocked } from '@quorate/grpc/internal/socket-path';
 import { advice, setting, type Wording } from '@quorate/protocol/internal';
 import type { Clock } from '@quorate/replica';
 import { formatUrl } from '../../configuration/network-address.ts';
@@ -209,7 +210,7 @@ async function listen(server: Server, { url, address }: Endpoint, option: string
 /** Removes the Unix socket of a killed process, which would prevent listening. */
 async function removeAbandoned(path: string): Promise<void> {
   const isAbandoned = await new Promise<boolean>((resolve) => {
-    const socket = connect({ path });
+    const socket = unmocked(() => connect({ path }));
     socket.once('connect', () => {
       socket.destroy();
       resolve(false);

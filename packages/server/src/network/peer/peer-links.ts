@@ -7,6 +7,7 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
+import { unmocked } from '@quorate/grpc/internal/socket-path';
 import { advice, carryAdvice, setting, type Wording } from '@quorate/protocol/internal';
 import { peerProblemPhrases } from '@quorate/protocol/internal/findings';
 import { isExposed, type NetworkAddress, parseUrl } from '../../configuration/network-address.ts';
@@ -59,7 +60,7 @@ export class PlainLinks implements PeerLinks {
         advice`everyone on the network could read what is sent to ${url}; set ${setting('allow-plaintext')} to true to allow it`,
       );
     }
-    return connect(address);
+    return unmocked(() => connect(address));
   }
 
   foreignCertificate(): string | null {
@@ -100,13 +101,15 @@ export class SecureLinks implements PeerLinks {
     if (!address.isSecure) return this.#plain.dial(url);
     assert(this.#context !== null);
     const { own, authorities } = this.#options.security;
-    const socket: TLSSocket = connectSecurely({
-      ...targetOf(address),
-      secureContext: this.#context,
-      // Nobody can check certificates that members have made for themselves.
-      rejectUnauthorized: own !== null || authorities !== null,
-      checkServerIdentity: () => this.#wrongIdentity(socket, url),
-    });
+    const socket: TLSSocket = unmocked(() =>
+      connectSecurely({
+        ...targetOf(address),
+        secureContext: this.#context,
+        // Nobody can check certificates that members have made for themselves.
+        rejectUnauthorized: own !== null || authorities !== null,
+        checkServerIdentity: () => this.#wrongIdentity(socket, url),
+      }),
+    );
     // This listener comes first, so the caller's gets the explanation.
     socket.once('error', (error: NodeJS.ErrnoException) => {
       const refusal = explainVerification(error.code ?? '', this.#options.credentials.value);
