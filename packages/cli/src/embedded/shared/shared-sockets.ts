@@ -1,7 +1,7 @@
 /** Listens at the sockets of a shared data directory. On Windows they are named pipes, and each file has the name of its pipe. */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { chmod, mkdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, rename, rm, rmdir, stat, unlink, writeFile } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -72,6 +72,7 @@ async function listenAt(path: string, accept: (socket: Socket) => void): Promise
 export async function openServer(path: string, accept: (socket: Socket) => void): Promise<Server> {
   const directory = dirname(path);
   const owner = StoreOwner.of(dirname(directory));
+  if (await misleadsRoot(directory)) await unlink(directory);
   // Like the files of the data, the sockets are for the owner alone, whatever the umask and the mode of the data directory are.
   if ((await owner?.createDirectory(directory, 0o700)) !== true) {
     await mkdir(directory, { mode: 0o700 }).catch((error: unknown) => {
@@ -89,6 +90,19 @@ export async function openServer(path: string, accept: (socket: Socket) => void)
     server.close();
     throw error;
   }
+}
+
+/**
+ * Whether this process is root, and another user's link at `directory` leads to something that this user does not own. A link
+ * to the user's own folder is fine: it puts the sockets on another disk.
+ */
+async function misleadsRoot(directory: string): Promise<boolean> {
+  if (process.geteuid?.() !== 0 || (await identifyFile(directory)) === null) return false;
+  const link = await lstat(directory);
+  if (!link.isSymbolicLink()) return false;
+  // The owner of the data directory can also move a link of root to this name.
+  const user = link.uid === 0 ? (await stat(dirname(directory))).uid : link.uid;
+  return user !== 0 && user !== (await stat(directory)).uid;
 }
 
 /** Node.js deletes the name that it has bound when the server closes. By then that name may be another host's, so bind another. */
@@ -115,7 +129,8 @@ async function stopListening(server: Server, path: string, id: string | null): P
     if ((await identifyFile(path)) !== id) return;
     await rm(path, { force: true });
     await rmdir(dirname(path)).catch((error: unknown) => {
-      if (codeOf(error) !== 'ENOTEMPTY') throw error;
+      // A link to a folder stays.
+      if (codeOf(error) !== 'ENOTEMPTY' && codeOf(error) !== 'ENOTDIR') throw error;
     });
   } finally {
     server.close();
