@@ -23,10 +23,13 @@ test('with a client certificate, the console outlives the member that has served
   await page.getByLabel('Password').fill('secret');
   await page.getByRole('button', { name: 'Log in' }).click();
   await page.getByText(`${leader.name} leads.`).waitFor();
+  const command = `quorate status --endpoints ${leader.clientUrl}`;
+  await page.getByText(command, { exact: true }).waitFor();
 
   await leader.kill();
   await page.getByText(`This page lost ${leader.name}, and goes on through`).waitFor();
   await page.getByText(`The cluster works, but ${leader.name} does not answer.`).waitFor();
+  assert.notEqual(await page.getByText('quorate status --endpoints https://').textContent(), command);
 });
 
 type Files = ReturnType<MutualTls['filesOf']>;

@@ -109,3 +109,32 @@ test('behind a balancer, a quiet watch ends so that it can be opened anew', asyn
   });
   await assert.rejects(api.stream(method('watch', { quietMaxMs: 1 }), {}).next(), QuietStreamError);
 });
+
+test('commands follow the page to another member, and never name another cluster', async (context) => {
+  const { connection } = await openPage(context, 'm1');
+  assert.deepEqual(connection.storeOption, ['--endpoints', 'http://m1:80']);
+  await connection.check();
+  assert.deepEqual(connection.storeOption, ['--endpoints', 'http://m3:80']);
+  const forwarded = await openPage(context, 'forward');
+  forwarded.clusters.set('forward', 'theirs');
+  await forwarded.connection.check();
+  assert.deepEqual(forwarded.connection.storeOption, ['--endpoints', 'MEMBER_URL']);
+});
+
+test('behind a proxy with a path, commands name the members, or a placeholder if those may mean another store', async (context) => {
+  for (const [home, identity, expected] of [
+    [
+      'https://proxy/q/',
+      { origins: ['https://m1', 'https://m2:1'] },
+      '--endpoints https://m1:443,https://m2:1',
+    ],
+    ['https://proxy/q/', { origins: ['http://127.0.0.1:2379'] }, '--endpoints MEMBER_URL'],
+    ['http://localhost:1/q/', { origins: ['http://127.0.0.1:2'] }, '--endpoints http://127.0.0.1:2'],
+    ['http://localhost:1/token/', { origins: ['http://127.0.0.1:2'], host: {} }, '--data-dir DATA_DIR'],
+  ] as const) {
+    context.mock.method(globalThis, 'fetch', async () => Response.json(identity));
+    const connection = new Connection(new URL(home));
+    await connection.check();
+    assert.equal(connection.storeOption.join(' '), expected);
+  }
+});

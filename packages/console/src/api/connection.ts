@@ -21,9 +21,15 @@ export type Target = {
   readonly left: AbortSignal;
 };
 
+type Found = Omit<Target, 'left'> & { readonly storeOption: readonly string[] };
+
+/** A command with this placeholder fails, whereas one without the option would go to the default endpoint. */
+const unknownStore: readonly string[] = ['--endpoints', 'MEMBER_URL'];
+
 const answerMaxMs = 5_000;
 /** After this time a balancer is asked again, because it may have chosen a member that hangs. */
 const askAgainMs = 1_000;
+const loopbackUrl = /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]|0\.0\.0\.0)(?:[:/]|$)/;
 
 /**
  * Chooses the member that the page calls: the one that has served it, and another one of the same cluster when that
@@ -34,6 +40,7 @@ export class Connection {
   readonly #target;
   readonly #silentSinceMs = signal<number | null>(null);
   readonly #host = signal<Host | null>(null);
+  readonly #storeOption = signal<readonly string[]>(unknownStore);
   #leaving = new AbortController();
   /** The first answer counts, because the page's content security policy names the members of that time. */
   #first: Identity | null = null;
@@ -55,6 +62,11 @@ export class Connection {
   /** The host of the member that has served the page. Null unless that has a shared directory. */
   get host(): Host | null {
     return this.#host.value;
+  }
+
+  /** The option by which a `quorate` command reaches the store that the page shows. */
+  get storeOption(): readonly string[] {
+    return this.#storeOption.value;
   }
 
   /** The name of the member that has served the page, if the page now calls another one. Otherwise null. */
@@ -94,6 +106,8 @@ export class Connection {
       .catch(() => null);
     if (found !== null) this.#answeredMs = Date.now();
     this.#silentSinceMs.value = found === null ? this.#answeredMs : null;
+    const option = found?.storeOption ?? (this.#isHomeTaken ? unknownStore : this.#storeOption.peek());
+    if (option.join() !== this.#storeOption.peek().join()) this.#storeOption.value = option;
     // Another program may take the port of a member that is gone.
     this.#turnTo(found ?? { name: this.#homeName, root: this.#home });
   }
@@ -109,7 +123,7 @@ export class Connection {
   }
 
   /** Rejects unless a member of the page's cluster answers there. */
-  async #identify(root: string, timeoutMs = answerMaxMs): Promise<Omit<Target, 'left'>> {
+  async #identify(root: string, timeoutMs = answerMaxMs): Promise<Found> {
     const response = await fetch(`${root}console/member.json`, {
       // Otherwise the browser lets requests for one URL wait for each other.
       cache: 'no-store',
@@ -121,12 +135,13 @@ export class Connection {
     const isForeign = identity.clusterId !== this.#first.clusterId;
     if (root === this.#home) this.#isHomeTaken = isForeign;
     if (isForeign) throw new Error(`${root} belongs to another cluster`);
-    if (root !== this.#home) return { name: identity.name, root };
+    const storeOption = storeOptionOf(root, identity, response.headers.get('quorate-data-dir'));
+    if (root !== this.#home) return { name: identity.name, root, storeOption };
     const host = identity.host ?? null;
     if (JSON.stringify(host) !== JSON.stringify(this.#host.peek())) this.#host.value = host;
     const { name, origins } = this.#first;
     this.#isHomeShared ||= identity.name !== name || !origins.includes(root.slice(0, -1));
-    return { name: this.#homeName, root };
+    return { name: this.#homeName, root, storeOption };
   }
 
   #turnTo({ name, root }: Omit<Target, 'left'>): void {
@@ -136,4 +151,21 @@ export class Connection {
     } else if (name === this.target.name) return;
     this.#target.value = { name, root, left: this.#leaving.signal };
   }
+}
+
+/** `dataDir` is percent-encoded, and comes from `quorate console`. */
+function storeOptionOf(root: string, { origins, host }: Identity, dataDir: string | null): readonly string[] {
+  if (dataDir !== null) return ['--data-dir', decodeURIComponent(dataDir)];
+  if (new URL(root).pathname === '/') return ['--endpoints', endpointOf(root)];
+  // Commands cannot use a proxy that adds a path. An earlier release of `quorate console` is one, and does not name its directory.
+  if (host !== undefined) return ['--data-dir', 'DATA_DIR'];
+  // On the browser's machine, a loopback address of a remote member would lead to another store.
+  const usable = origins.filter((origin) => loopbackUrl.test(root) || !loopbackUrl.test(origin));
+  return usable.length === 0 ? unknownStore : ['--endpoints', usable.map(endpointOf).join()];
+}
+
+/** An endpoint needs its port, even if that is the default of the scheme. */
+function endpointOf(url: string): string {
+  const { protocol, hostname, port } = new URL(url);
+  return `${protocol}//${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`;
 }

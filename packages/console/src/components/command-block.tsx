@@ -1,5 +1,10 @@
-import { useRef, useState } from 'preact/hooks';
+import { createContext } from 'preact';
+import { useContext, useRef, useState } from 'preact/hooks';
 import { Button } from './button.tsx';
+import { withStoreOption } from './shell-command.ts';
+
+/** The value of `Connection.storeOption`, for all commands on the page. */
+export const StoreOption = createContext<readonly string[]>([]);
 
 type CommandBlockProps = {
   readonly command: string;
@@ -8,7 +13,8 @@ type CommandBlockProps = {
 };
 
 /** Shows the command that does the same as this part of the page, so that users can repeat it in scripts. */
-export function CommandBlock({ command, title = 'The same as a command' }: CommandBlockProps) {
+export function CommandBlock({ command: script, title = 'The same as a command' }: CommandBlockProps) {
+  const command = withStoreOption(script, useContext(StoreOption));
   const code = useRef<HTMLElement>(null);
   const [isCopied, setCopied] = useState(false);
   const copy = async (): Promise<void> => {

@@ -1,4 +1,5 @@
 import { ApiError } from '../api/api-error.ts';
+import { Advice } from './advice.tsx';
 
 type NoticeProps = {
   /** What was tried, such as "Cannot read the members". */
@@ -14,8 +15,14 @@ export function Notice({ title, error }: NoticeProps) {
   return (
     <div class="notice" role="alert">
       <strong>{title}</strong>
-      <p>{error.message}</p>
-      {hint !== null && <p class="muted">{hint}</p>}
+      <p>
+        <Advice text={error.message} />
+      </p>
+      {hint !== null && (
+        <p class="muted">
+          <Advice text={hint} />
+        </p>
+      )}
     </div>
   );
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { shellCommand } from './shell-command.ts';
+import { shellCommand, withStoreOption } from './shell-command.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -21,4 +21,23 @@ test('bytes that are no text are escaped, and a key that looks like an option is
     "quorate get --escaped 'a\\xff\\n' 'b\\\\'",
   );
   assert.equal(shellCommand(['quorate', 'get'], [bytes('-x')]), 'quorate get -- -x');
+});
+
+test('each command that calls a store gets its option, and values stay as they are', () => {
+  for (const expected of [
+    'quorate status@',
+    "quorate get --prefix@ -- '-a b'",
+    "quorate put --ttl 5 k 'it'\\''s | a\nquorate del -- x'@",
+    "quorate txn@ <<'END'\nif\nmissing k\nthen\nput k \"it's\"\nEND",
+    "quorate export --all@ > 'a b'",
+    "quorate export --all@ | jq --arg to '\nquorate x' . > copy.jsonl\nquorate import copy.jsonl@",
+    'quorate snapshot save file@',
+    'quorate backup restore file:///b --data-dir NEW',
+    'quorate serve \\\n  --name m4',
+    'openssl rand -hex 32 > backup.key',
+  ])
+    assert.equal(
+      withStoreOption(expected.replaceAll('@', ''), ['-e', 'm:1']),
+      expected.replaceAll('@', ' -e m:1'),
+    );
 });

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { resolve } from 'node:path';
+import { shellWord } from '@quorate/protocol/internal/findings';
 import { codeOf } from '@quorate/protocol/internal/realms';
 import type { Command } from 'commander';
 import { readFromMember } from '../../embedded/shared/socket-requests.ts';
@@ -45,7 +46,7 @@ async function serveConsole(options: ConsoleOptions, cli: Invocation): Promise<v
   if (!/^\d+$/.test(port) || Number(port) > 65_535)
     throw usageError(`--port must be a number up to 65535, not "${port}"`);
   const dataDir = resolve(cli.context.directory, given);
-  const { pid } = await describeHost(dataDir, options.timeout, cli.context.signal);
+  const { pid, release } = await describeHost(dataDir, options.timeout, cli.context.signal);
   // If the host ends just now, the page will say what is wrong.
   const [probe] = await Promise.allSettled([
     readFromMember(dataDir, '/console/member.json', AbortSignal.timeout(probeTimeoutMs)),
@@ -54,6 +55,11 @@ async function serveConsole(options: ConsoleOptions, cli: Invocation): Promise<v
     throw new CliError(`the host, process ${pid}, has turned the console off`, {
       hint: "Remove settings['console'] from its options.",
     });
+  // The pages come from the host. That of release 0.7.0 does not tell its release.
+  if (release === null || release === '0.8.0')
+    cli.context.stderr.write(
+      `quorate: warning: the host runs an earlier release, whose console shows commands without --data-dir. Add --data-dir ${shellWord(dataDir)} to each, or it may reach another store.\n`,
+    );
   using interruption = new Interruption(cli.context);
   await using proxy = await ConsoleProxy.open(dataDir, Number(port)).catch((cause: unknown) => {
     const reason = codeOf(cause) === 'EADDRINUSE' ? 'it is in use' : messageOf(cause);

@@ -80,6 +80,8 @@ export class ConsoleProxy implements AsyncDisposable {
     if (response.destroyed) sent.destroy();
     const [answer] = (await once(request.pipe(sent), 'response')) as [IncomingMessage];
     const { connection: _, ...passed } = answer.headers;
+    // The page adds the directory to the commands that it offers.
+    if (path === '/console/member.json') passed['quorate-data-dir'] = encodeURIComponent(this.#dataDir);
     response
       .writeHead(answer.statusCode ?? 502, { ...passed, 'referrer-policy': 'no-referrer' })
       .flushHeaders();

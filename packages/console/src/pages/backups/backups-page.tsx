@@ -1,6 +1,7 @@
 import { backupFindings, type BackupMoment, type BackupState } from '@quorate/protocol/internal/findings';
 import { readClusterReport } from '../../api/cluster-report.ts';
 import { usePolled } from '../../api/use-polled.ts';
+import { Advice } from '../../components/advice.tsx';
 import { CommandBlock } from '../../components/command-block.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { shellCommand } from '../../components/shell-command.ts';
@@ -32,7 +33,9 @@ export function BackupsPage({ api }: PageProps) {
               <strong>
                 {level === 'failure' ? 'Failure' : 'Warning'}: {text}
               </strong>
-              <p>{advice}</p>
+              <p>
+                <Advice text={advice} />
+              </p>
             </div>
           ),
       )}

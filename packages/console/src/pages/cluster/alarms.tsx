@@ -4,6 +4,7 @@ import type { Api } from '../../api/api.ts';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import { may } from '../../api/rights.ts';
 import { usePolled } from '../../api/use-polled.ts';
+import { Advice } from '../../components/advice.tsx';
 import { Button } from '../../components/button.tsx';
 import { ConfirmDialog } from '../../components/confirm-dialog.tsx';
 import { formatCount } from '../../components/units.ts';
@@ -35,9 +36,13 @@ function StaleAlarm({ api }: { readonly api: Api }) {
     <section class="notice alarm" aria-label="Alarm STALE">
       <strong>The cluster has raised the alarm STALE</strong>
       {value?.errors?.filter(isStaleMessage).map((text) => (
-        <p key={text}>{text}</p>
+        <p key={text}>
+          <Advice text={text} />
+        </p>
       ))}
-      <p>{alarmAdvice.STALE}</p>
+      <p>
+        <Advice text={alarmAdvice.STALE} />
+      </p>
       <div class="actions">
         {may.administer() && <Button onClick={() => setAsking(true)}>Keep the data of the cluster</Button>}
       </div>
@@ -66,7 +71,9 @@ function Alarm({ api, report, member, type }: AlarmProps) {
       <strong>
         {name} has raised the alarm {type}
       </strong>
-      <p>{alarmAdvice[isKnown(type) ? type : 'UNKNOWN']}</p>
+      <p>
+        <Advice text={alarmAdvice[isKnown(type) ? type : 'UNKNOWN']} />
+      </p>
       {type === 'NOSPACE' && <LargestPrefixes api={api} />}
       <div class="actions">
         {type === 'NOSPACE' && may.administer() && (

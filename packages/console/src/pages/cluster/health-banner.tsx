@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { Level } from '@quorate/protocol/internal/findings';
 import { ApiError } from '../../api/api-error.ts';
 import type { MemberReport } from '../../api/cluster-report.ts';
+import { Advice } from '../../components/advice.tsx';
 import { formatSpan, formatTime } from '../../components/units.ts';
 import { useNow } from '../../components/use-now.ts';
 import { type Health, healthOf, linesOnBackup, remarksOn, remarksOnVersion } from './health.ts';
@@ -41,7 +42,10 @@ export function HealthBanner({
       <ul>
         {lines.map(({ level, text, advice }) => (
           <li key={text} class={level}>
-            {text} <span class="muted">{advice}</span>
+            <Advice text={text} />{' '}
+            <span class="muted">
+              <Advice text={advice} />
+            </span>
           </li>
         ))}
       </ul>
@@ -97,7 +101,9 @@ function Banner({ level, sentence, explanation, isStale = false, children }: Ban
         <p role="status">
           <strong>{sentence}</strong>
         </p>
-        <p>{explanation}</p>
+        <p>
+          <Advice text={explanation} />
+        </p>
         {children}
       </div>
     </section>

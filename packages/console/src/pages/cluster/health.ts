@@ -150,7 +150,7 @@ function remarksOnMember(member: MemberReport, nowMs: number, lonely: string | n
     add(
       'warning',
       `The new member at ${peerUrls.join(', ')} has not started yet.`,
-      'Start it with the command that the console and "quorate member add" print, or remove it.',
+      'Start it with the command that was shown when it was added, or remove it.',
     );
   } else if (isOlderRelease) {
     add('warning', `${name} runs a release without reports.`, 'Complete the upgrade to see its state here.');
