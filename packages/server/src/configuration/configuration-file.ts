@@ -4,6 +4,7 @@ import { unknownName } from './command-line.ts';
 import { notUtf8 } from './editor-traces.ts';
 import { etcdFileSections, type SectionKey } from './etcd-file-sections.ts';
 import { findEtcdFlag } from './etcd-flags.ts';
+import { findJsonComment } from './json-comment.ts';
 import { fileBoolean } from './spellings.ts';
 import { isUnsafeToIgnore } from './unknown-key.ts';
 import { anyText } from './value-type.ts';
@@ -17,6 +18,8 @@ export type ConfigurationFile = {
   readonly values: ReadonlyMap<string, { readonly source: string; readonly value: unknown }>;
   readonly problems: readonly ConfigurationProblem[];
   readonly warnings?: readonly string[];
+  /** Probable causes of other problems. Without other problems, they are only warnings. */
+  readonly causes?: readonly ConfigurationProblem[];
 };
 
 /** The largest configuration file in bytes. */
@@ -35,8 +38,9 @@ export function readConfigurationFile(
   const values = new Map<string, { source: string; value: unknown }>();
   const yaml = new YamlEntries(path, content);
   const problems = [...yaml.problems];
-  const warnings = [...yaml.warnings];
-  const file = { values, problems, warnings };
+  const causes = findJsonComment(path, content);
+  const warnings = [...causes.map(({ source, message }) => `${source} ${message}`), ...yaml.warnings];
+  const file = { values, problems, warnings, causes };
   if (problems.length > 0) return file;
   if (yaml.valueOf(yaml.root) === null) return { ...file, warnings: [...warnings, `${path} has no options`] };
   const entries = yaml.entriesOf(yaml.root);
@@ -64,8 +68,7 @@ export function readConfigurationFile(
     } else if (value instanceof Map && value.size !== yaml.entriesOf(node)?.length) {
       problems.push({ source, message: 'has a name twice; give each name once' });
     } else if (typeof meaning === 'string') {
-      // A backup option without a value is reported later.
-      if (value !== null || meaning.startsWith('backup-')) values.set(meaning, { source, value });
+      if (value !== null || warnsIfEmpty(meaning)) values.set(meaning, { source, value });
     } else if (saysSomething(value)) {
       warnings.push(`${source} changes nothing: ${meaning.unused}`);
     }
@@ -95,6 +98,11 @@ export function readConfigurationFile(
     }
   }
   return file;
+}
+
+/** Whether an option without a value gets a warning, because its default may cost data. */
+export function warnsIfEmpty(name: string): boolean {
+  return name === 'data-dir' || name.startsWith('backup-');
 }
 
 /** Like in etcd, the case of a key does not matter, and the last of two equal keys counts. */

@@ -113,7 +113,10 @@ describe('every flag of etcd', () => {
       const isOption = kind === 'same' || kind === 'differs';
       assert.equal(optionNames.has(name), isOption);
       assert.equal(note === '', kind === 'same');
-      assert.deepEqual(parse([`--${name}=${name === 'data-dir' ? '' : etcdDefault}`]).warnings, []);
+      assert.deepEqual(
+        parse([`--${name}=${name === 'data-dir' ? 'default.etcd' : etcdDefault}`]).warnings,
+        [],
+      );
       if (isOption) {
         const values = common[name];
         assert.ok(values !== undefined, 'name values that are common with etcd');
@@ -132,7 +135,7 @@ describe('every flag of etcd', () => {
 
   test('may be given with its default, all at once', () => {
     const flags = etcdFlags.map(
-      ({ name, default: value }) => `--${name}=${name === 'data-dir' ? '' : value}`,
+      ({ name, default: value }) => `--${name}=${name === 'data-dir' ? 'default.etcd' : value}`,
     );
     const { configuration, warnings } = parse(flags);
     assert.deepEqual(warnings, []);
@@ -259,7 +262,11 @@ test("etcd's sample of a file starts a member", () => {
   const { configuration, warnings } = parse(['--config-file=etcd.conf.yml'], {}, sample);
   assert.equal(configuration.dataDir, 'default.quorate');
   assert.deepEqual(configuration.autoCompaction, { mode: 'periodic', retentionMs: 3_600_000 });
-  for (const warning of warnings) assert.match(warning, / changes nothing: /);
+  const others = warnings.filter((warning) => !warning.includes(' changes nothing: '));
+  assert.deepEqual(
+    others.map((warning) => warning.split(', so ')[0]),
+    ['etcd.conf.yml, line 3, data-dir is empty'],
+  );
 });
 
 test('the sections of a file for TLS have the options of clients and of members', () => {

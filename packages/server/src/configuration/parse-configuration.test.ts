@@ -551,3 +551,21 @@ test('a leader priority is a whole number, which may be negative', () => {
     /"0.5" is not a whole number from -1000 to 1000/,
   );
 });
+
+test('an empty data-dir means the default, and a warning names its source', () => {
+  const file = 'name: n1\ndata-dir: /data\n';
+  for (const [sources, source] of [
+    [{ file, flags: ['--data-dir='] }, '--data-dir'],
+    [{ file, environment: { QUORATE_DATA_DIR: '' } }, 'QUORATE_DATA_DIR'],
+    [{ file: 'name: n1\ndata-dir:\n' }, 'quorate.yaml, line 2, data-dir'],
+    [{ file: '{"name": "n1", "data-dir": ""}' }, 'quorate.yaml, line 1, data-dir'],
+  ] as const) {
+    const { configuration, warnings } = parse(sources);
+    assert.equal(configuration.dataDir, 'n1.quorate');
+    assert.equal(
+      warnings.at(-1),
+      `${source} is empty, so the data directory is n1.quorate in the working directory; give a value, or leave it out`,
+    );
+  }
+  assert.deepEqual(parse({ file: 'data-dir:\n', environment: { QUORATE_DATA_DIR: '/data' } }).warnings, []);
+});

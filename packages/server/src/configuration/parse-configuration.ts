@@ -14,6 +14,7 @@ import {
   configurationFileMaxBytes,
   readConfigurationFile,
   type ConfigurationFile,
+  warnsIfEmpty,
 } from './configuration-file.ts';
 import { emptyBackupOption } from './continuous-backup.ts';
 import { editorTraceIn, markedVariables } from './editor-traces.ts';
@@ -118,21 +119,22 @@ export function readConfiguration(sources: ConfigurationSources): {
     }
   }
   checkEtcdFlags(given, findings);
-  checkEmptyBackupOptions(given, stated as StatedOptions, findings);
-  if (findings.problems.length > 0) throw new ConfigurationError(findings.problems);
+  const { causes = [] } = file;
+  if (findings.problems.length > 0) throw new ConfigurationError([...causes, ...findings.problems]);
   const notes: Wording[] = [];
   let used = withoutStaleCluster(
-    namingOrigins(origins, () => withSecretDefaults(stated as StatedOptions, undefined, sources)),
+    namingOrigins(origins, causes, () => withSecretDefaults(stated as StatedOptions, undefined, sources)),
     sources,
     notes,
   );
   // With flags or variables, etcd demands advertise-client-urls too.
   if (findValue(options.listenClientUrls.name, given)?.kind === 'file') used = withClientUrls(used, notes);
-  const configuration = { ...namingOrigins(origins, () => completeConfiguration(used)), origins };
+  const configuration = { ...namingOrigins(origins, causes, () => completeConfiguration(used)), origins };
+  const empty = emptyOptions(given, used);
   const risks = [...notes, ...riskyValues(configuration, used, sources)].map((risk) =>
     withOrigins(risk, origins),
   );
-  return { configuration, warnings: [...findings.warnings, ...risks], overrides };
+  return { configuration, warnings: [...findings.warnings, ...empty, ...risks], overrides };
 }
 
 /** Like in etcd, a member with data starts although `initial-cluster` does not fit it. Its log has the members. */
@@ -212,24 +214,29 @@ function besideFile(
   return [`${found.source}=${found.written} ${effect}; etcd would ignore it and read only the file`];
 }
 
-function namingOrigins<Result>(origins: Origins, work: () => Result): Result {
+function namingOrigins<Result>(origins: Origins, causes: readonly Problem[], work: () => Result): Result {
   try {
     return work();
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error;
-    throw new ConfigurationError(
-      error.problems.map((problem) => ({ ...problem, message: withOrigins(adviceOf(problem), origins) })),
-    );
+    throw new ConfigurationError([
+      ...causes,
+      ...error.problems.map((problem) => ({ ...problem, message: withOrigins(adviceOf(problem), origins) })),
+    ]);
   }
 }
 
 /** An empty value usually comes from a template whose variable was not set. */
-function checkEmptyBackupOptions(given: GivenValues, stated: StatedOptions, findings: Findings): void {
-  for (const name of optionNames.filter((each) => each.startsWith('backup-'))) {
+function emptyOptions(given: GivenValues, stated: StatedOptions): readonly Wording[] {
+  return optionNames.filter(warnsIfEmpty).flatMap((name) => {
     const found = findValue(name, given);
-    if (found === null || !(found.written === null || isEmpty(found))) continue;
-    findings.warnings.push(advice`${placeOf({ name }, found)} ${emptyBackupOption(name, stated.backupUrl)}`);
-  }
+    if (found === null || !(found.written === null || isEmpty(found))) return [];
+    const effect =
+      name === options.dataDir.name
+        ? `is empty, so the data directory is ${dataDirOf(stated)} in the working directory; give a value, or leave it out`
+        : emptyBackupOption(name, stated.backupUrl);
+    return [advice`${placeOf({ name }, found)} ${effect}`];
+  });
 }
 
 /** Checks the flags of etcd that are not options. Unsupported ones are problems, and those without effect get warnings. */
