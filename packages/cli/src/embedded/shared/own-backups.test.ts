@@ -71,6 +71,7 @@ test('a symbolic link leads to the same target, also before the folder exists', 
   const state = { pid: 7, backups: host.targets };
   host.see(state, true, 0);
   guest.see(state, false, 0);
-  while (host.targets.backupUrl.length + guest.targets.backupUrl.length < 4) await nextTurn();
+  while (host.targets.backupUrl.length + guest.targets.backupUrl.length < 4)
+    await nextTurn(null, { signal: context.signal });
   assert.deepEqual(guest.see(state, false, 100_000), []);
 });
