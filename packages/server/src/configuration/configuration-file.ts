@@ -41,7 +41,8 @@ export function readConfigurationFile(
   const causes = findJsonComment(path, content);
   const warnings = [...causes.map(({ source, message }) => `${source} ${message}`), ...yaml.warnings];
   const file = { values, problems, warnings, causes };
-  if (problems.length > 0) return file;
+  // After a comment, the parser reports each further line.
+  if (problems.length > 0) return causes.length === 0 ? file : { values, problems: causes };
   if (yaml.valueOf(yaml.root) === null) return { ...file, warnings: [...warnings, `${path} has no options`] };
   const entries = yaml.entriesOf(yaml.root);
   if (entries === null) {

@@ -6,6 +6,7 @@ const parse = (text: string) =>
   parseConfiguration({ flags: ['--config-file=f'], environment: {}, readFile: () => Buffer.from(text) });
 
 test('a JSON file that is refused because of a comment names the comment', () => {
+  assert.throws(() => parse('// a\n{\n"name": "a"\n}'), { message: /^f, line 1: has a \/\/ comment.*$/ });
   for (const [text, cause] of [
     ['// a member\n{"name": "a"}', /f, line 1: has a \/\/ comment/],
     ['{\n"name": "a"// its name\n}', /f, line 2: has a \/\/ comment/],
