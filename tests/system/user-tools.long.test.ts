@@ -23,6 +23,13 @@ async function node(...args: string[]): Promise<string> {
   return (await succeed(process.execPath, args, { directory: directory.path, environment })).stdout;
 }
 
+/** Runs the files with `pattern` in their names, in one process. Resolves to the number of tests that have passed. */
+async function runJest(pattern: string): Promise<number> {
+  const jest = ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js', pattern];
+  const flags = ['--runInBand', '--no-watchman', '--cacheDirectory=cache', '--testTimeout=300000', '--json'];
+  return JSON.parse(await node(...jest, ...flags)).numPassedTests;
+}
+
 /** Eight tests. `runner` is the object with the fake timers. */
 const suite = `
 const { openMember, QuorateClient } = quorate;
@@ -87,9 +94,7 @@ const requires = "const quorate = require('quorate');\nconst testing = require('
 test('members and clients work in Jest, imported or required', async () => {
   await write('jest.test.mjs', `${imports}const runner = import.meta.jest;${suite}`);
   await write('jest.test.js', `${requires}const runner = jest;${suite}`);
-  const jest = ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js', 'jest.test'];
-  const flags = ['--runInBand', '--no-watchman', '--cacheDirectory=cache', '--testTimeout=300000', '--json'];
-  assert.equal(JSON.parse(await node(...jest, ...flags)).numPassedTests, 16);
+  assert.equal(await runJest('jest.test'), 16);
 });
 
 test('members and clients work in Vitest', async () => {
@@ -141,6 +146,17 @@ for (const [name, mock] of Object.entries(mocks)) {
     assert.equal(await node('mocked.mjs'), '4\n');
   });
 }
+
+test('members open in Jest beside the nock of an earlier test file', async () => {
+  const program = `${imports}import 'nock';
+    test.each([false, true])('shared: %s', async (shared) => {
+      const member = await quorate.openMember({ dataDir: 'leftover-' + shared, shared });
+      await member.client.put('a', '1', { timeoutMs: 120_000 });
+      await member.close();
+    });`;
+  for (const name of ['first', 'second']) await write(`${name}.nock.test.mjs`, program);
+  assert.equal(await runJest('nock.test'), 4);
+});
 
 for (const module of ['commonjs', 'node16']) {
   test(`TypeScript 5 finds every export from CommonJS with module ${module}`, async () => {

@@ -44,6 +44,9 @@ export async function callHost(dataDir: string, socketOf = hostSocketOf): Promis
     const socket = withSocketPath(socketOf(dataDir), (path) => unmocked(() => connect({ path })));
     // The event `close` follows every error, and that is all that the caller needs later.
     socket.on('error', () => socket.destroy());
+    // Jest keeps the mock of an earlier test file active, where `unmocked` cannot reach it. A write makes that mock connect before
+    // it reports a connection. Hosts skip an empty line.
+    if (socketOf !== clientSocketOf) socket.write('\n');
     await once(socket, 'connect');
     return { kind: 'connected', socket };
   } catch (error) {
