@@ -69,15 +69,15 @@ async function threads(
   sources: Readonly<Record<string, string>>,
 ): Promise<string> {
   const scripts: Record<string, string> = {};
-  const starter = (): string => `import { Worker } from 'node:worker_threads';
+  const starter = (): string => `import { startWorker } from '@quorate/protocol/internal';
     const scripts = ${JSON.stringify(scripts)};
-    export const startThread = (script, workerData) => new Worker(scripts[script], {
+    export const startThread = (script, workerData) => startWorker(scripts[script], {
       workerData,
       eval: true,
       // As in packages/kv/src/engine/start-thread.ts.
       resourceLimits: { codeRangeSizeMb: 16 },
       // Node.js 22 would warn again in each thread that SQLite is experimental.
-      env: { ...process.env, NODE_NO_WARNINGS: '1' },
+      variables: { NODE_NO_WARNINGS: '1' },
     });`;
   for (const [name, input] of Object.entries(sources)) {
     const { output } = await build({

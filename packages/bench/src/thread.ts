@@ -1,5 +1,6 @@
 import { extname } from 'node:path';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
+import { startWorker } from '@quorate/protocol/internal';
 
 /**
  * Starts a thread with a script of this package, named without its extension. The script has the type of this file:
@@ -8,6 +9,5 @@ import { Worker } from 'node:worker_threads';
  */
 export function startThread(script: `./${string}`, workerData: unknown): Worker {
   const extension = extname(import.meta.filename);
-  const execArgv = extension === '.ts' ? ['--conditions=quorate-source'] : [];
-  return new Worker(new URL(`${script}${extension}`, import.meta.url), { workerData, execArgv });
+  return startWorker(new URL(`${script}${extension}`, import.meta.url), { workerData });
 }

@@ -1,5 +1,6 @@
 import path from 'node:path';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
+import { startWorker } from '@quorate/protocol/internal';
 
 /** The scripts of threads in this package. */
 export type Script =
@@ -15,5 +16,5 @@ const resourceLimits = { codeRangeSizeMb: 16 };
 export function startThread(script: Script, workerData: unknown): Worker {
   // The script has the same type as this file: TypeScript in the repository, JavaScript in a package.
   const file = `../${script}${path.extname(import.meta.filename)}`;
-  return new Worker(new URL(file, import.meta.url), { workerData, resourceLimits });
+  return startWorker(new URL(file, import.meta.url), { workerData, resourceLimits });
 }

@@ -1,5 +1,6 @@
 import path from 'node:path';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
+import { startWorker } from '@quorate/protocol/internal';
 
 /** Node.js would reserve 512 MiB for the code of each thread, which `ulimit` counts. */
 const resourceLimits = { codeRangeSizeMb: 16 };
@@ -8,5 +9,5 @@ const resourceLimits = { codeRangeSizeMb: 16 };
 export function startThread(script: 'bcrypt-worker'): Worker {
   // The script has the same type as this file: TypeScript in the repository, JavaScript in a package.
   const file = `./${script}${path.extname(import.meta.filename)}`;
-  return new Worker(new URL(file, import.meta.url), { resourceLimits });
+  return startWorker(new URL(file, import.meta.url), { resourceLimits });
 }

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { threadFlags } from './start-worker.ts';
+
+test("a thread gets the flags that find the member's code, and no preloads", () => {
+  const words =
+    '--import ./agent.js -r dotenv --require=a --loader b --experimental_loader=c -C a --conditions b --conditions=c_d --watch --max-old-space-size=99 --tls-min-v1.3';
+  const expected = ['--conditions=a', '--conditions=b', '--conditions=c_d', '--tls-min-v1.3'];
+  assert.deepEqual(threadFlags('', words.split(' '), {}), expected);
+  assert.deepEqual(threadFlags(words, [], {}), expected);
+});
+
+test('the permission model and the flags for warnings are passed on, unless only the essential ones are wanted', () => {
+  const words = ['--permission', '--allow-fs-read', '/my data', '--allow-natives-syntax', '-C', 'a'];
+  const nodeOptions = '--no_warnings  --disable-warning DEP0040';
+  assert.deepEqual(threadFlags(nodeOptions, words, {}), [
+    '--no-warnings',
+    '--disable-warning=DEP0040',
+    '--permission',
+    '--allow-fs-read=/my data',
+    '--conditions=a',
+  ]);
+  assert.deepEqual(threadFlags(nodeOptions, words, { hasOnlyEssentialFlags: true }), ['--conditions=a']);
+});
+
+test("a thread that loads files keeps the preloads of Yarn's Plug'n'Play, and only those", () => {
+  const nodeOptions = String.raw`--require "C:\\my \"app\"\\.pnp.cjs" --experimental-loader file:///app/.pnp.loader.mjs -r ./my.pnp.cjs --import "a -C b"`;
+  assert.deepEqual(threadFlags(nodeOptions, ['-r', './.pnp.cjs', '-r', './.pnp.cjs/agent.js'], {}), [
+    String.raw`--require=C:\my "app"\.pnp.cjs`,
+    '--experimental-loader=file:///app/.pnp.loader.mjs',
+    '--require=./.pnp.cjs',
+  ]);
+  assert.deepEqual(threadFlags(nodeOptions, [], { eval: true }), []);
+});
