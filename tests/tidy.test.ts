@@ -6,6 +6,7 @@ import { constantNames } from './tidy/rules/constant-names.ts';
 import { deadFiles } from './tidy/rules/dead-files.ts';
 import { deterministicPackages } from './tidy/rules/deterministic-packages.ts';
 import { documents } from './tidy/rules/documents.ts';
+import { fileHandles } from './tidy/rules/file-handles.ts';
 import { focusedTests } from './tidy/rules/focused-tests.ts';
 import { folderCycles } from './tidy/rules/folder-cycles.ts';
 import { lengths } from './tidy/rules/lengths.ts';
@@ -34,6 +35,7 @@ const rules: readonly { readonly title: string; readonly rule: Rule }[] = [
   { title: 'private members are #private', rule: privateMembers },
   { title: 'constants are in camelCase', rule: constantNames },
   { title: 'no untrusted input can make a pattern slow', rule: slowPatterns },
+  { title: "file handles work under Yarn's Plug'n'Play", rule: fileHandles },
   { title: 'every test runs', rule: focusedTests },
   { title: 'the core, the replica and the state machine are deterministic', rule: deterministicPackages },
   { title: 'packages look alike', rule: manifests },
@@ -433,6 +435,24 @@ test('a pattern that takes the square of its text is caught where the text is un
   for (const slow of ['/=+$/', '/([\\d.]+)(ms|s)/g', '/(?:(\\s*))x/', '/[\\]a]{2,}b/', '/.*x/s']) {
     const changes = { ...manifest, [path]: `${fine}void ${slow};\n` };
     assertCaught(slowPatterns, changes, `${path}:6:`, 'begins with a repetition');
+  }
+});
+
+test('a flush or a disposal of a plain file handle is caught, a write is not', () => {
+  const path = 'packages/raft/src/one.ts';
+  for (const [names, open] of [
+    ['{ open, rm }', 'open'],
+    ['* as fs', 'fs.open'],
+  ]) {
+    const fine = `import ${names} from 'node:fs/promises';\nconst file = await ${open}('a');\nawait file.write('b');\n`;
+    assert.deepEqual(check(fileHandles, { [path]: fine }), []);
+    for (const line of [
+      'await file.sync();',
+      'await file.datasync();',
+      `await using b = await ${open}('b');`,
+    ]) {
+      assertCaught(fileHandles, { [path]: `${fine}${line}\n` }, `${path}:4:`, 'openFile');
+    }
   }
 });
 

@@ -32,7 +32,7 @@ export const powerMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/storage/src/node-file-system.ts',
-        find: 'await (isWindows ? flushIfSupported(handle) : handle.sync());',
+        find: 'await (isWindows ? flushIfSupported(directory) : directory.sync());',
         replace: '',
       },
     ],

@@ -32,6 +32,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     sources: [
       ...build,
       'packages/{protocol/src/realms,client/src/clock}.ts',
+      'packages/{protocol/src/start-worker,protocol/src/files/open-file,storage/src/node-file-system}.ts',
       '.npmrc',
       'tsconfig*.json',
       'packages/*/{package.json,tsconfig*.json,bin/**}',

@@ -126,6 +126,62 @@ test('Yarn 1 installs a git URL', async () => {
   await checkDocuments(project);
 });
 
+/** Writes the files of each engine, of a saved and a continuous backup, and of a restore. */
+const yarnProgram = `import { existsSync, readdirSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { openMember, restoreMember } from 'quorate';
+
+const patient = { timeoutMs: 120_000 };
+const hasSnapshot = (folder) => existsSync(folder) && /snapshots.\\w/.test(readdirSync(folder, { recursive: true }).join());
+for (const engine of ['sqlite', 'segments', 'lmdb', 'memory']) {
+  {
+    const backupUrl = pathToFileURL(engine + '-backup').href;
+    await using member = await openMember({ dataDir: engine, engine, backupUrl, shared: true, thread: engine === 'sqlite' });
+    await member.client.put('engine', engine, patient);
+    await member.saveBackup(engine + '.snapshot');
+    while (!hasSnapshot(engine + '-backup')) await sleep(50);
+  }
+  const restored = { dataDir: engine + '-restored', engine };
+  await restoreMember(restored, { file: engine + '.snapshot', bumpRevision: 1_000 });
+  await using member = await openMember(restored);
+  console.log((await member.client.get('engine', patient)).text());
+}
+`;
+
+test("the library and the command work under Yarn 4's Plug'n'Play, where threads run only Yarn's preloads", async () => {
+  const tool = await installInto(at('yarn-4'), ['--ignore-scripts', '@yarnpkg/cli-dist@4.19.0']);
+  const project = at('with yarn 4');
+  await mkdir(project);
+  const files = {
+    'package.json': JSON.stringify({ private: true, dependencies: { quorate: `file:${file}` } }),
+    'yarn.lock': '',
+    'program.mjs': yarnProgram,
+    'preload.mjs': "process.getBuiltinModule('node:fs').appendFileSync('preloads', 'ran\\n');",
+  };
+  for (const [name, text] of Object.entries(files)) await writeFile(join(project, name), text);
+  const registry = (await succeed('npm', ['config', 'get', 'registry'])).stdout.trim();
+  const environment = {
+    YARN_NPM_REGISTRY_SERVER: registry,
+    YARN_UNSAFE_HTTP_WHITELIST: new URL(registry).hostname,
+    YARN_GLOBAL_FOLDER: at('yarn-4/global'),
+    YARN_ENABLE_TELEMETRY: '0',
+    YARN_ENABLE_IMMUTABLE_INSTALLS: '0',
+  };
+  const script = join(tool.project, 'node_modules/@yarnpkg/cli-dist/bin/yarn.js');
+  const yarn = async (...args: string[]): Promise<string> =>
+    (await succeed(process.execPath, [script, ...args], { directory: project, environment })).stdout;
+  await yarn('install');
+  assert.ok(existsSync(join(project, '.pnp.cjs')));
+
+  await yarn('quorate', 'secret', 'create', 'cluster.secret');
+  await yarn('quorate', 'certs', 'create', '--client', 'alice');
+  Object.assign(environment, { NODE_OPTIONS: '--import ./preload.mjs' });
+  assert.equal(await yarn('node', 'program.mjs'), 'sqlite\nsegments\nlmdb\nmemory\n');
+  // Once in Yarn itself, and once in the program.
+  assert.equal(await readFile(join(project, 'preloads'), 'utf8'), 'ran\nran\n');
+});
+
 test('a member whose package is removed still has its metrics, and says why it has no console', async () => {
   const { project, command } = await installInto(at('removed'), ['--omit=optional', file]);
   const port = await freePortRange(2);

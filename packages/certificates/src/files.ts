@@ -1,6 +1,7 @@
-import { link, open, rename, rm } from 'node:fs/promises';
+import { link, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
+import { openFile } from '@quorate/protocol/internal';
 import { isError } from '@quorate/protocol/internal/realms';
 import { CertificateError } from './certificate-error.ts';
 
@@ -23,7 +24,7 @@ export async function writeWhole(
     await rm(draft, { force: true });
     try {
       {
-        await using handle = await open(draft, 'wx', 0o600);
+        await using handle = await openFile(draft, 'wx', 0o600);
         if (owner !== undefined) await handle.chown(owner.uid, owner.gid);
         await handle.chmod(mode);
         await handle.writeFile(content);
@@ -34,7 +35,7 @@ export async function writeWhole(
       await rm(draft, { force: true });
     }
     if (process.platform === 'win32') return;
-    await using directory = await open(dirname(file));
+    await using directory = await openFile(dirname(file), 'r');
     await directory.sync();
   });
 }

@@ -1,6 +1,7 @@
-import { close, constants, fdatasync, fstat, open, read, write } from 'node:fs';
+import { close, constants, fdatasync, fstat, fsync, open, read, write } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { promisify } from 'node:util';
 import { DirectFile } from './direct-file.ts';
 import type { File, FileSystem, LockResult, OpenMode } from './file-system.ts';
 import { NodeFileLock } from './node-file-lock.ts';
@@ -79,8 +80,10 @@ export class NodeFileSystem implements FileSystem {
   async syncDirectory(path: string): Promise<void> {
     // Windows flushes only what is open for writing. POSIX opens a directory only for reading.
     const handle = await fs.open(path, isWindows ? 'r+' : 'r');
+    // As in `openFile` of @quorate/protocol: the handles of Yarn's Plug'n'Play cannot flush.
+    const directory = 'pnp' in process.versions ? { sync: async () => promisify(fsync)(handle.fd) } : handle;
     try {
-      await (isWindows ? flushIfSupported(handle) : handle.sync());
+      await (isWindows ? flushIfSupported(directory) : directory.sync());
     } finally {
       await handle.close();
     }

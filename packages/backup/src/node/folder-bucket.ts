@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { openFile } from '@quorate/protocol/internal';
 import { isBytes } from '@quorate/protocol/internal/realms';
 import { diskErrorCode } from '@quorate/storage/internal';
 import type { StoreOwner } from '@quorate/storage/internal/owner';
@@ -87,13 +88,13 @@ export class FolderBucket implements Bucket {
   }
 
   async #openDraft(draft: string): Promise<fs.FileHandle> {
-    if ((await this.#owner?.createFile(draft, 0o600)) !== true) return fs.open(draft, 'wx', 0o600);
-    return fs.open(draft, fs.constants.O_WRONLY | fs.constants.O_NOFOLLOW);
+    if ((await this.#owner?.createFile(draft, 0o600)) !== true) return openFile(draft, 'wx', 0o600);
+    return openFile(draft, fs.constants.O_WRONLY | fs.constants.O_NOFOLLOW);
   }
 
   async *#read(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array, void> {
     const path = this.#pathOf(name);
-    const file = await this.#explained('read', async () => unlessGone(fs.open(path, 'r')));
+    const file = await this.#explained('read', async () => unlessGone(openFile(path, 'r')));
     if (file === null) throw new BucketError('missing', `${this.url}/${name} does not exist`);
     try {
       const { size } = await this.#explained('read', async () => file.stat());

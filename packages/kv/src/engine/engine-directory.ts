@@ -1,6 +1,6 @@
 import { closeSync, constants, fsyncSync, mkdirSync, openSync, statfsSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import path from 'node:path';
+import { openFile } from '@quorate/protocol/internal';
 import { codeOf } from '@quorate/protocol/internal/realms';
 import { diskFull, EngineError } from './engine-error.ts';
 
@@ -60,7 +60,7 @@ function flush(file: string, flags: 'r' | 'r+'): void {
 export async function syncFile(file: string): Promise<void> {
   try {
     // Windows flushes only a file that is open for writing.
-    const handle = await open(file, 'r+');
+    const handle = await openFile(file, 'r+');
     try {
       await handle.datasync();
     } finally {

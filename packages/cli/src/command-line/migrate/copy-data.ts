@@ -1,7 +1,7 @@
-import { open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileWarnings } from '@quorate/backup/internal/files';
 import { openSource } from '@quorate/backup/internal/source';
+import { openFile } from '@quorate/protocol/internal';
 import type { EtcdSummary } from '@quorate/server';
 import { restore } from '@quorate/server/internal/restore';
 import { NodeFileSystem } from '@quorate/storage/node';
@@ -54,7 +54,7 @@ function describe(snapshot: EtcdSummary): readonly Finding[] {
 }
 
 async function download({ source, endpoint, line }: Copy, path: string): Promise<void> {
-  await using file = await open(path, 'wx', 0o600);
+  await using file = await openFile(path, 'wx', 0o600);
   await source.read(async (client, call) => {
     let received = 0;
     for await (const { bytes, remainingBytes } of client.snapshot({ ...call, endpoint })) {

@@ -1,7 +1,8 @@
 import { closeSync, fdatasync, fstatSync, openSync, readdirSync, readSync, writeSync } from 'node:fs';
-import { open, rename, unlink } from 'node:fs/promises';
+import { rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { openFile } from '@quorate/protocol/internal';
 import { canSyncDirectories, type FileOwner, freeBytes, openNewFile } from '../engine-directory.ts';
 import type { EngineFile, EngineFiles } from './engine-files.ts';
 
@@ -39,7 +40,7 @@ export class DiskFiles implements EngineFiles {
 
   async syncDirectory(): Promise<void> {
     if (!canSyncDirectories) return;
-    const handle = await open(this.directory, 'r');
+    const handle = await openFile(this.directory, 'r');
     try {
       await handle.sync();
     } finally {
