@@ -39,7 +39,9 @@ async function followGuide({ restartsEarly }: { readonly restartsEarly: boolean 
     visits = count;
   };
   const launch = (name: string) =>
-    processes.use(guide.start(`node --conditions=quorate-source service.mjs ${name}`));
+    processes.use(
+      guide.start(`env DATA_DIR="$PWD/${name}" node --conditions=quorate-source service.mjs ${name}`),
+    );
   const start = async (name: string, service = launch(name)) => {
     await service.prints(/ready to serve/);
     await eventually(`${name} is ready`, async () => assert.ok((await fetch(`${urlOf(name)}/ready`)).ok));

@@ -20,7 +20,7 @@ async function run(example: string): Promise<string> {
   try {
     await writeFile(join(directory, 'example.mjs'), stripTypeScriptTypes(example));
     const args = ['--conditions=quorate-source', 'example.mjs'];
-    const env = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
+    const env = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], DATA_DIR: join(directory, 'data') };
     const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: directory, env });
     return stdout;
   } finally {
