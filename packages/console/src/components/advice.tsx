@@ -1,10 +1,10 @@
 import { useContext } from 'preact/hooks';
-import { StoreOption } from './command-block.tsx';
+import { storeOptionContext } from './command-block.tsx';
 import { withStoreOption } from './shell-command.ts';
 
 /** Shows a text that may quote commands, as in `run "quorate alarm disarm"`. These get the option that names the store. */
 export function Advice({ text }: { readonly text: string }) {
-  const option = useContext(StoreOption);
+  const option = useContext(storeOptionContext);
   return text
     .split(/(?<=")(quorate [^"]+)(?=")/)
     .map((part, index) =>

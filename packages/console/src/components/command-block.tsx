@@ -4,7 +4,7 @@ import { Button } from './button.tsx';
 import { withStoreOption } from './shell-command.ts';
 
 /** The value of `Connection.storeOption`, for all commands on the page. */
-export const StoreOption = createContext<readonly string[]>([]);
+export const storeOptionContext = createContext<readonly string[]>([]);
 
 type CommandBlockProps = {
   readonly command: string;
@@ -14,7 +14,7 @@ type CommandBlockProps = {
 
 /** Shows the command that does the same as this part of the page, so that users can repeat it in scripts. */
 export function CommandBlock({ command: script, title = 'The same as a command' }: CommandBlockProps) {
-  const command = withStoreOption(script, useContext(StoreOption));
+  const command = withStoreOption(script, useContext(storeOptionContext));
   const code = useRef<HTMLElement>(null);
   const [isCopied, setCopied] = useState(false);
   const copy = async (): Promise<void> => {

@@ -4,7 +4,7 @@ import type { Connection } from '../api/connection.ts';
 import type { Session } from '../api/session.ts';
 import { useRights } from '../api/rights.ts';
 import { Button } from '../components/button.tsx';
-import { StoreOption } from '../components/command-block.tsx';
+import { storeOptionContext } from '../components/command-block.tsx';
 import { Notice } from '../components/notice.tsx';
 import { addressOf, currentLocation } from '../navigation/location.ts';
 import { pages } from '../pages/all-pages.ts';
@@ -36,7 +36,7 @@ export function Shell({ api, connection, session, theme }: ShellProps) {
     main.current?.focus();
   };
   return (
-    <StoreOption.Provider value={connection.storeOption}>
+    <storeOptionContext.Provider value={connection.storeOption}>
       <a class="skip" href="#content" onClick={skip}>
         Skip to the content
       </a>
@@ -66,7 +66,7 @@ export function Shell({ api, connection, session, theme }: ShellProps) {
         <PageFrame key={page.name} page={page} api={api} query={query} />
       </main>
       {session.isLoginNeeded && <LoginDialog api={api} session={session} />}
-    </StoreOption.Provider>
+    </storeOptionContext.Provider>
   );
 }
 

@@ -27,7 +27,8 @@ export const configurationFileMaxBytes = 1024 * 1024;
 
 /**
  * Reads YAML or JSON. `path` is for messages only. `names` are the known keys. `isLossy` says that U+FFFD in `content`
- * stands for bytes that could not be decoded, which is harmless only in comments.
+ * stands for bytes that could not be decoded, which is harmless only in comments. If a `//` comment breaks the syntax, it is
+ * the only problem, because the parser would report each further line.
  */
 export function readConfigurationFile(
   path: string,
@@ -37,12 +38,11 @@ export function readConfigurationFile(
 ): ConfigurationFile {
   const values = new Map<string, { source: string; value: unknown }>();
   const yaml = new YamlEntries(path, content);
-  const problems = [...yaml.problems];
   const causes = findJsonComment(path, content);
+  if (yaml.problems.length > 0) return { values, problems: causes.length > 0 ? causes : yaml.problems };
+  const problems: ConfigurationProblem[] = [];
   const warnings = [...causes.map(({ source, message }) => `${source} ${message}`), ...yaml.warnings];
   const file = { values, problems, warnings, causes };
-  // After a comment, the parser reports each further line.
-  if (problems.length > 0) return causes.length === 0 ? file : { values, problems: causes };
   if (yaml.valueOf(yaml.root) === null) return { ...file, warnings: [...warnings, `${path} has no options`] };
   const entries = yaml.entriesOf(yaml.root);
   if (entries === null) {
