@@ -99,12 +99,13 @@ export class SecureLinks implements PeerLinks {
   dial(url: string): Socket {
     const address = parseUrl(url);
     if (!address.isSecure) return this.#plain.dial(url);
-    assert(this.#context !== null);
+    const secureContext = this.#context;
+    assert(secureContext !== null);
     const { own, authorities } = this.#options.security;
     const socket: TLSSocket = unmocked(() =>
       connectSecurely({
         ...targetOf(address),
-        secureContext: this.#context,
+        secureContext,
         // Nobody can check certificates that members have made for themselves.
         rejectUnauthorized: own !== null || authorities !== null,
         checkServerIdentity: () => this.#wrongIdentity(socket, url),
