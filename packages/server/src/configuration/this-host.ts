@@ -1,4 +1,5 @@
 import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
+import { startWorker } from '@quorate/protocol/internal';
 
 /** What a member can find out about the machine that it runs on. */
 export interface Host {
@@ -40,12 +41,12 @@ Promise.allSettled(names.map(tell)).then(() => {
 function resolve(names: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, readonly string[]>();
   if (names.length === 0) return found;
-  const { MessageChannel, receiveMessageOnPort, Worker } = process.getBuiltinModule('node:worker_threads');
+  const { MessageChannel, receiveMessageOnPort } = process.getBuiltinModule('node:worker_threads');
   const { port1: answers, port2: port } = new MessageChannel();
   const done = new Int32Array(new SharedArrayBuffer(4));
-  const worker = new Worker(lookupProgram, {
+  const worker = startWorker(lookupProgram, {
     eval: true,
-    execArgv: [],
+    resourceLimits: { codeRangeSizeMb: 16 },
     workerData: { names, port, done },
     transferList: [port],
   });
