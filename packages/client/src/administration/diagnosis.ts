@@ -67,6 +67,8 @@ export type MemberDiagnosis = {
      * - Any other rule: always 0.
      */
     readonly count: number;
+    /** How far back the kept history reaches now, in milliseconds. Absent if the member does not know, and before 0.9.0. */
+    readonly reachMs?: number | undefined;
   };
 };
 
@@ -83,6 +85,8 @@ export type BackupDiagnosis = {
   readonly isWriter: boolean;
   /** The backup's lag: the age of the oldest change that is not backed up yet. 0 if the backup is up to date. */
   readonly ageMs: number;
+  /** Unless this is true, `ageMs` is a lower bound, because a member counts at most from its own start. */
+  readonly isAgeExact?: boolean | undefined;
   /**
    * The earliest restore point of the current backup chain, with its time in milliseconds since 1970. Null while there is
    * none.

@@ -106,6 +106,7 @@ type JsonState = Json<
 };
 type JsonBackup = Json<'url' | 'key_id' | 'retention_ms' | 'age_ms' | 'problem'> & {
   readonly is_writer?: boolean;
+  readonly is_age_exact?: boolean;
   readonly oldest?: JsonMoment;
   readonly newest?: JsonMoment;
 };
@@ -178,6 +179,7 @@ function backupOf(json: JsonBackup): BackupState {
     retentionMs: numberOf(json.retention_ms),
     isWriter: json.is_writer ?? false,
     ageMs: numberOf(json.age_ms),
+    isAgeExact: json.is_age_exact ?? false,
     oldest: momentOf(json.oldest),
     newest: momentOf(json.newest),
     problem: json.problem ?? null,

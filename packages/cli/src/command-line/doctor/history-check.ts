@@ -1,9 +1,8 @@
 import type { MemberDiagnosis } from '@quorate/client';
-import type { diagnostics } from '@quorate/protocol';
 import { counted, formatBytes } from '../format/units.ts';
 import { Check, type ExaminedMember, type Finding } from './examination.ts';
 
-type History = NonNullable<MemberDiagnosis['history']> & Pick<diagnostics.History, 'reachMs'>;
+type History = NonNullable<MemberDiagnosis['history']>;
 
 /** What a version takes in the index, roughly (packages/kv/DESIGN.md, "Costs and limits"). */
 const memoryBytesPerChange = 64;
