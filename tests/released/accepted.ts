@@ -20,6 +20,11 @@ const withProgress: Amendment = {
   with: "client.watch('a', { progress: true })",
 };
 
+const offeredCommand: Amendment = {
+  replace: 'cluster-version raise"/m',
+  with: 'cluster-version raise --endpoints /m',
+};
+
 function highestClusterVersion(release: string, version: number, ...others: Amendment[]): AcceptedDifference {
   const texts = [
     ' # +yes',
@@ -39,7 +44,13 @@ function highestClusterVersion(release: string, version: number, ...others: Amen
     kind: 'no-promise',
     reason:
       'The test expects the highest cluster version of its own release, and the wording of its messages.',
-    tests: { 'a held cluster version is shown, and raised by the command': [...amendments, ...others] },
+    tests: {
+      'a held cluster version is shown, and raised by the command': [
+        ...amendments,
+        offeredCommand,
+        ...others,
+      ],
+    },
   };
 }
 
@@ -421,6 +432,13 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   }),
   highestClusterVersion('0.3.0', 4),
   highestClusterVersion('0.4.0', 5),
+  {
+    releases: ['0.5.0', '0.6.0', '0.7.0', '0.8.0'],
+    file: 'commands/cluster-version.test.ts',
+    kind: 'wrong-result',
+    reason: 'The command that `doctor` offered lacked the endpoint, so it could reach another store.',
+    tests: { 'a held cluster version is shown, and raised by the command': [offeredCommand] },
+  },
   exportNote('0.3.0', '/1 key with a lease will not expire/'),
   exportNote('0.4.0', '/Left out: 1 key of granted leases.*--include-leased/'),
   outageMessage('0.2.0', 'another client is the owner'),
