@@ -10,6 +10,7 @@ test('a JSON file that is refused because of a comment names the comment', () =>
   for (const [text, cause] of [
     ['// a member\n{"name": "a"}', /f, line 1: has a \/\/ comment/],
     ['{\n"name": "a"// its name\n}', /f, line 2: has a \/\/ comment/],
+    ['{\n"snapshot-count": 5// few\n}', /f, line 2: has a \/\/ comment/],
     ['/* a\n member */\n{"name": "a"}', /f, line 1: has a \/\* comment/],
     ['{"listen-client-urls": [\n// local\n"http://127.0.0.1:1"]}', /f, line 2: has a \/\/ comment/],
     ['{"initial-cluster": "a=http://127.0.0.1:2380",\n// x\n"name":"a"}', /f, line 2: has a \/\/ comment/],

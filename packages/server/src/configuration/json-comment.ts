@@ -1,7 +1,8 @@
 import type { ConfigurationProblem } from './configuration-error.ts';
 
 /** A quoted text, a comment of YAML, or the start of a comment of JavaScript. `://` and `key: //host/share` are parts of values. */
-const tokens = /"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|(?<!\S)#.*|(\/[/*])(?<=(?:^|[\s,"{}[\]]|":)..)(?<!\w: ..)/g;
+const tokens =
+  /"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|(?<!\S)#.*|(\/[/*])(?<=(?:^|[\s,"{}[\]]|":(?: ?\w{1,32})?)..)(?<!\w: ..)/g;
 
 /** Finds the first `//` or `/*` comment in a JSON file. The YAML parser takes it for text, and often joins it with the next key. */
 export function findJsonComment(path: string, content: string): readonly ConfigurationProblem[] {

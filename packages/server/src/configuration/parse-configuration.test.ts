@@ -568,4 +568,5 @@ test('an empty data-dir means the default, and a warning names its source', () =
     );
   }
   assert.deepEqual(parse({ file: 'data-dir:\n', environment: { QUORATE_DATA_DIR: '/data' } }).warnings, []);
+  assert.deepEqual(parse({ file: 'data-dir:\n', flags: ['--data-dir=/data'] }).warnings, []);
 });

@@ -202,7 +202,9 @@ function besideFile(
   file: ConfigurationFile,
 ): readonly string[] {
   if (found.kind === 'file' || found.kind === 'variable' || findEtcdFlag(option.name) === null) return [];
-  const overridden = fileValue(option.name, file);
+  const entry = fileValue(option.name, file);
+  // A key without a value, as in etcd's sample files, sets nothing that a flag could override.
+  const overridden = entry?.written === null ? null : entry;
   if (overridden === null && found.kind === 'flag') return [];
   const preset = 'default' in option ? option.default : undefined;
   // What is wrong with a value that is not used does not matter.
