@@ -32,3 +32,8 @@ test("a thread that loads files keeps the preloads of Yarn's Plug'n'Play, and on
   ]);
   assert.deepEqual(threadFlags(nodeOptions, [], { eval: true }), []);
 });
+
+test("a thread gets Node.js's flags for profiles, but not those of V8 with similar names, which it would refuse", () => {
+  const flags = ['--cpu-prof', '--heap-prof-dir=/p', '--cpu-profiler-sampling-interval=100'];
+  assert.deepEqual(threadFlags('', flags, {}), ['--cpu-prof', '--heap-prof-dir=/p']);
+});

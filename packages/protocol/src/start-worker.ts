@@ -8,7 +8,7 @@ const essentialFlag =
 
 /** The flags of the permission model, of warnings and of diagnosis. Those of V8, such as heap limits, hold for all threads anyway. */
 const supervisingFlag =
-  /^--(?:permission|allow-(?!natives)|(?:no-|trace-)warnings$|disable-warning=|redirect-warnings=|(?:no|trace|throw|pending)-deprecation$|(?:cpu|heap)-prof|diagnostic-dir=|heapsnapshot-near-heap-limit=|enable-source-maps$)/;
+  /^--(?:permission|allow-(?!natives)|(?:no-|trace-)warnings$|disable-warning=|redirect-warnings=|(?:no|trace|throw|pending)-deprecation$|(?:cpu|heap)-prof(?:$|-)|diagnostic-dir=|heapsnapshot-near-heap-limit=|enable-source-maps$)/;
 
 /** The preloads of Yarn's Plug'n'Play, without which a thread finds no file of a package. */
 const yarnFlag = /^--(?:require|import|(?:experimental-)?loader)=(?:.*[\\/])?\.pnp\.(?:c?js|loader\.mjs)$/;
