@@ -1,0 +1,53 @@
+import { OptionNames } from '@quorate/client/internal';
+import type { IQueueBackend } from 'bullmq';
+import { QuorateBackend } from './bullmq/backend.ts';
+import { Queues } from './bullmq/queues.ts';
+import { adapterNames, type AdapterOptions, adapterSpellings } from './key-space.ts';
+import { positiveNumber } from './numeric-option.ts';
+import { checkPeerVersion } from './peer-version.ts';
+
+export type QuorateBackendOptions = AdapterOptions & {
+  /**
+   * How long a commit or a read of a `Queue` or `FlowProducer` may take, in milliseconds, with all its retries. The call then
+   * rejects with a `QuorateError`, whose `outcome` says whether it may have taken effect. Workers wait without a limit. Default 15,000.
+   */
+  readonly timeoutMs?: number;
+};
+
+/** BullMQ's `BackendFactory`. The option `connection` of queues and workers is ignored, so give `{}`. */
+export type QuorateBackendFactory = (
+  name: string,
+  options: { readonly connection: object; readonly prefix?: string | undefined },
+  kind?: { readonly blocking?: boolean; readonly withBlockingConnection?: boolean },
+) => IQueueBackend;
+
+const backendOptions = new OptionNames<QuorateBackendOptions>(
+  { ...adapterNames, timeoutMs: true },
+  { spellings: adapterSpellings },
+);
+
+/**
+ * Lets BullMQ 6 keep its queues in Quorate: `setDefaultBackendFactory(quorateBackend({ client }))`. Do that before you make a
+ * queue, which would otherwise connect to Redis. Close workers and queues before the client.
+ *
+ * All keys begin with `prefix`, by default `bullmq/`. Make one factory in a process, because its queues share their commits.
+ */
+export function quorateBackend(options: QuorateBackendOptions): QuorateBackendFactory {
+  backendOptions.check('quorateBackend', options, arguments[1]);
+  checkPeerVersion('quorateBackend', 'bullmq', '6.0.0');
+  if (typeof options?.client?.transact !== 'function') {
+    throw new TypeError(
+      'the option `client` is missing: write quorateBackend({ client }), with a QuorateClient or member.client',
+    );
+  }
+  const { client, prefix = 'bullmq/', timeoutMs = 15_000 } = options;
+  const limitMs = Math.min(Math.ceil(positiveNumber('timeoutMs', timeoutMs, 'milliseconds')), 2 ** 31 - 1);
+  const queues = new Queues(prefix === '' ? client : client.namespace(prefix), limitMs);
+  return (name, settings, { blocking, withBlockingConnection } = {}) =>
+    new QuorateBackend(
+      queues,
+      name,
+      settings as object,
+      withBlockingConnection ? 'worker' : blocking ? 'events' : 'producer',
+    );
+}

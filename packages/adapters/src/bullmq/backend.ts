@@ -1,0 +1,343 @@
+import { QuorateError } from '@quorate/client';
+import type {
+  IQueueBackend,
+  JobJson,
+  JobsOptions,
+  MinimalJob,
+  ParentKeyOpts,
+  RepeatableOptions,
+  RetryOptions,
+  StreamReadRaw,
+} from 'bullmq';
+import { EventStream, trimEvents } from './background/events.ts';
+import type { QueueSettings } from './connection.ts';
+import { addJob, addJobs, type Addition, toAddition } from './operations/add.ts';
+import * as changes from './operations/changes.ts';
+import {
+  cleanStep,
+  drainStep,
+  obliterateStep,
+  removeStep,
+  removeUnprocessed,
+  type Sweep,
+  type Swept,
+} from './operations/removal.ts';
+import { advanceScheduler, removeScheduler, upsertScheduler } from './operations/schedulers.ts';
+import * as settings from './operations/settings.ts';
+import { stateOf, unprocessedTree } from './queries.ts';
+import type { Queues } from './queues.ts';
+import { type FinishedState, QueueKeys } from './store/layout.ts';
+import { QueueReader } from './store/queue-reader.ts';
+import type { Operation } from './store/queue-transaction.ts';
+import { WorkingBackend } from './working-backend.ts';
+
+type BulkEntry = { job: JobJson; jobId: string };
+type FlowEntry = {
+  jobData: JobJson;
+  jobId: string;
+  parentKeyOpts: ParentKeyOpts;
+  prefix: string;
+  queueName: string;
+};
+
+/** More jobs never fit into one commit. */
+const bulkMax = 4_096;
+
+/** BullMQ's backend for one queue. `IQueueBackend` has the contracts of its methods. */
+export class QuorateBackend extends WorkingBackend implements IQueueBackend {
+  readonly #readsEvents: boolean;
+  /** The revision that `$` means. */
+  #eventsStart: Promise<number> | null = null;
+  #events: EventStream | null = null;
+
+  constructor(queues: Queues, name: string, options: QueueSettings, kind: 'producer' | 'worker' | 'events') {
+    super(queues, name, options, kind === 'worker' ? kind : 'producer');
+    this.#readsEvents = kind === 'events';
+    if (kind === 'worker') void this.setName(this.clientName(options.name ? `:w:${options.name}` : ''));
+  }
+
+  forQueue(name: string, prefix = this.settings.prefix ?? 'bull'): QuorateBackend {
+    return new QuorateBackend(this.queues, name, { ...this.settings, prefix }, 'producer');
+  }
+
+  override async waitUntilReady(): Promise<void> {
+    await Promise.all([this.#readsEvents && this.#fixEventsStart(), super.waitUntilReady()]);
+  }
+
+  /** BullMQ calls this to end a read of events. Other calls use the program's client, which stays open. */
+  async disconnect(): Promise<void> {
+    await (this.#readsEvents ? this.close() : this.disconnectBlocking());
+  }
+
+  async addJob(job: JobJson, id: string): Promise<string> {
+    return this.submit(addJob(toAddition(this.queue, job, id)));
+  }
+
+  async addJobs(entries: BulkEntry[], onJobAdded?: (index: number, id: string) => void): Promise<string[]> {
+    const additions = entries.map(({ job, jobId }) => toAddition(this.queue, job, jobId));
+    const results: (string | number)[] = [];
+    for (let size = Math.min(additions.length, bulkMax); results.length < additions.length; ) {
+      const part = additions.slice(results.length, results.length + size);
+      try {
+        for (const result of await this.submit(addJobs(this.queue, part))) {
+          if (typeof result === 'string') onJobAdded?.(results.length, result);
+          results.push(result);
+        }
+      } catch (error) {
+        if (!isTooLarge(error) || part.length === 1)
+          throw withProgress(error, results.length, additions.length);
+        size = Math.ceil(part.length / 2);
+      }
+    }
+    // As with Redis, a job whose parent is missing gets BullMQ's negative code for an id.
+    return results as string[];
+  }
+
+  async addFlow(entries: FlowEntry[]): Promise<[Error | null, string | number][]> {
+    const additions: Addition[] = entries.map(({ jobData, jobId, parentKeyOpts, prefix, queueName }) =>
+      toAddition(new QueueKeys(`${prefix}:${queueName}`), jobData, jobId, parentKeyOpts.addToWaitingChildren),
+    );
+    const home = additions[0]?.queue;
+    return home === undefined
+      ? []
+      : (await this.submit(addJobs(home, additions), home)).map((result) => [null, result]);
+  }
+
+  async addJobScheduler(
+    id: string,
+    nextOfPattern: number,
+    data: string,
+    opts: JobsOptions,
+    rules: RepeatableOptions,
+    jobOptions: JobsOptions,
+  ): Promise<[string, number]> {
+    const template = { data: JSON.parse(data), opts: copyOf(opts) };
+    return this.submit(
+      upsertScheduler(this.queue, { id, nextOfPattern, rules, template, jobOptions: copyOf(jobOptions) }),
+    );
+  }
+
+  async updateJobSchedulerNextMillis(
+    id: string,
+    nextOfPattern: number,
+    _data: string,
+    jobOptions: JobsOptions,
+    producerId?: string,
+  ): Promise<string | null> {
+    return this.submit(
+      advanceScheduler(this.queue, { id, nextOfPattern, jobOptions: copyOf(jobOptions) }, producerId),
+    );
+  }
+
+  async removeJobScheduler(id: string): Promise<number> {
+    return (await this.submit(removeScheduler(this.queue, id))) ? 0 : 1;
+  }
+
+  async updateData(job: MinimalJob, data: unknown): Promise<void> {
+    await this.submit(changes.updateData(this.#job(job.id), JSON.parse(JSON.stringify(data) ?? '{}')));
+  }
+
+  async addLog(id: string, line: string, keep?: number): Promise<number> {
+    const count = await this.submit(changes.addLog(this.#job(id), `${line}`, keep || Infinity));
+    if (!keep || count <= keep) return count;
+    await this.clearLogs(id, keep);
+    return keep;
+  }
+
+  async clearLogs(id: string, keep = 0): Promise<void> {
+    while ((await this.submit(changes.shortenLog(this.#job(id), Math.max(0, keep)))) > Math.max(0, keep));
+  }
+
+  async changeDelay(id: string, delay: number): Promise<void> {
+    await this.submit(changes.changeDelay(this.#job(id), Number(delay)));
+  }
+
+  async changePriority(id: string, priority = 0, isFirst = false): Promise<void> {
+    await this.submit(changes.changePriority(this.#job(id), Number(priority), isFirst));
+  }
+
+  async promote(id: string): Promise<void> {
+    await this.submit(changes.promoteJob(this.#job(id)));
+  }
+
+  async retryFinishedJob(job: MinimalJob, state: FinishedState, options: RetryOptions = {}): Promise<void> {
+    await this.submit(changes.retryFinished(this.#job(job.id), state, job.opts.lifo === true, options));
+  }
+
+  async retryFinishedJobs(
+    state: FinishedState = 'failed',
+    _count?: number,
+    time = Date.now(),
+  ): Promise<number> {
+    // All steps share one time, so that a job which fails again is not retried again.
+    await this.#sweep({ state, left: Infinity }, (position) =>
+      changes.requeueStep(this.queue, position, time),
+    );
+    return 0;
+  }
+
+  async promoteJobs(): Promise<number> {
+    await this.#sweep({ state: 'delayed', left: Infinity }, (position) =>
+      changes.requeueStep(this.queue, position, Infinity),
+    );
+    return 0;
+  }
+
+  async removeChildDependency(id: string, parentKey: string): Promise<boolean> {
+    return this.submit(changes.leaveParent(this.#job(id), parentKey));
+  }
+
+  async remove(id: string, withChildren: boolean): Promise<number> {
+    // The first step finishes the usual case, a job without children, in the order of the calls.
+    let result = await this.submit(removeStep(this.queue, id, withChildren ? 'if-childless' : 'alone'));
+    if (result !== 'more') return Number(result === 'removed');
+    for await (const { isLocked } of unprocessedTree(
+      async (query) => this.read(query),
+      { keys: this.queue, id },
+      false,
+    ))
+      if (isLocked) return 0;
+    while (result === 'more') result = await this.submit(removeStep(this.queue, id, 'tree'));
+    return Number(result === 'removed');
+  }
+
+  async removeUnprocessedChildren(id: string): Promise<void> {
+    for await (const child of unprocessedTree(
+      async (query) => this.read(query),
+      { keys: this.queue, id },
+      true,
+    ))
+      await this.submit(removeUnprocessed(child.keys, child.id), child.keys);
+  }
+
+  async drain(withDelayed: boolean): Promise<void> {
+    for (const state of ['waiting', ...(withDelayed ? (['delayed'] as const) : []), 'prioritized'] as const) {
+      // Jobs that are added meanwhile must not keep the call going.
+      const left = await this.read(async (reader) => reader.count({ prefix: this.queue.index(state) }));
+      if (left > 0) await this.#sweep({ state, left }, (position) => drainStep(this.queue, position));
+    }
+  }
+
+  async cleanJobsByState(type: string, time: number, limit = 0): Promise<string[]> {
+    const state = stateOf(type);
+    if (state === null)
+      return this.submit(settings.publishEvent(this.queue, { event: 'cleaned', count: 0 })).then(() => []);
+    const ids = await this.#sweep({ state, left: limit > 0 ? limit : Infinity }, (position, count) =>
+      cleanStep(this.queue, position, time, count),
+    );
+    // Redis lists these newest first.
+    return state === 'waiting' || state === 'active' ? ids.reverse() : ids;
+  }
+
+  async obliterate({ force }: { force: boolean }): Promise<number> {
+    return Number(await this.submit(obliterateStep(this.queue, force)));
+  }
+
+  /** A job and its index entry are always written together, so there are no orphans. */
+  async removeOrphanedJobs(): Promise<number> {
+    return 0;
+  }
+
+  /** That key exists only in the Redis of BullMQ 3 and older. */
+  async removeDeprecatedPriorityKey(): Promise<number> {
+    return 0;
+  }
+
+  async pause(isPaused: boolean): Promise<void> {
+    await this.submit(settings.setPaused(this.queue, isPaused));
+  }
+
+  async setQueueMeta(values: Record<string, string | number>): Promise<number> {
+    return this.submit(settings.changeMeta(this.queue, { ...values }));
+  }
+
+  async removeQueueMetaFields(names: string[]): Promise<number> {
+    return this.submit(
+      settings.changeMeta(this.queue, Object.fromEntries(names.map((name) => [name, null]))),
+    );
+  }
+
+  async setRateLimit(ms: number): Promise<void> {
+    await this.submit(settings.setRateLimit(this.queue, ms));
+  }
+
+  async removeRateLimitKey(): Promise<number> {
+    return this.submit(settings.removeRateLimit(this.queue));
+  }
+
+  async removeDeduplicationKey(id: string, jobId: string): Promise<number> {
+    return this.submit(settings.removeDeduplication(this.queue, id, jobId));
+  }
+
+  async deleteDeduplicationKey(id: string): Promise<number> {
+    return this.submit(settings.removeDeduplication(this.queue, id));
+  }
+
+  async trimEvents(keep: number): Promise<number> {
+    return this.read(async (reader) => trimEvents(reader, keep));
+  }
+
+  /** Resolves to an id at or after the event's own, which BullMQ does not use. */
+  async publishEvent(fields: Record<string, string | number>, keep: number): Promise<string> {
+    const texts = Object.entries(fields).map(([name, value]) => [name, `${value ?? ''}`]);
+    await this.submit(settings.publishEvent(this.queue, Object.fromEntries(texts)));
+    this.queues.noteEvents(this.queue, 1, keep);
+    return `${await this.read(async (reader) => reader.revision())}-0`;
+  }
+
+  async readEvents(id: string, timeoutMs: number): Promise<StreamReadRaw> {
+    const start = await this.#fixEventsStart();
+    this.#events ??= new EventStream(new QueueReader(this.queues.client, this.queue, this.ended));
+    const entries = await this.#events.read(id, start, timeoutMs);
+    this.ended.throwIfAborted();
+    return entries && [[this.toKey('events'), entries]];
+  }
+
+  #fixEventsStart(): Promise<number> {
+    return (this.#eventsStart ??= this.readPatiently(this.ended, async (reader) => reader.revision()).catch(
+      (error: unknown) => {
+        this.#eventsStart = null;
+        throw error;
+      },
+    ));
+  }
+
+  #job(id: string | undefined): changes.JobName {
+    return { queue: this.queue, id: id ?? '' };
+  }
+
+  /** Runs the steps of a sweep, and resolves to the ids of the jobs that they have changed. */
+  async #sweep(start: Sweep, step: (position: Sweep, count: number) => Operation<Swept>): Promise<string[]> {
+    const ids: string[] = [];
+    for (let position: Sweep | null = start; position !== null; ) {
+      const swept: Swept = await this.submit(step(position, ids.length));
+      ids.push(...swept.ids);
+      position = swept.next;
+    }
+    return ids;
+  }
+}
+
+/** Copies options as they will be stored, because the program may change them before that. */
+function copyOf(options: JobsOptions): JobsOptions {
+  return JSON.parse(JSON.stringify(options)) as JobsOptions;
+}
+
+function isTooLarge(error: unknown): boolean {
+  return (
+    error instanceof QuorateError &&
+    (error.code === 'request-too-large' || error.code === 'too-many-operations')
+  );
+}
+
+/** Says how many jobs of a bulk were stored before a step failed. */
+function withProgress(error: unknown, completed: number, all: number): unknown {
+  if (completed === 0 || !(error instanceof QuorateError)) return error;
+  const message = `addBulk has stored the first ${completed} of ${all} jobs, and then failed: ${error.message}`;
+  return new QuorateError(error.code, message, {
+    outcome: 'unknown',
+    completed,
+    cause: error,
+    ...(error.hint !== null && { hint: error.hint }),
+  });
+}

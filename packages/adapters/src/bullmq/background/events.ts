@@ -1,0 +1,150 @@
+import { type KeyValue, operation, QuorateError } from '@quorate/client';
+import { nested } from '../runner/commit.ts';
+import { isPassing, pause, pauseAfter } from '../runner/outages.ts';
+import { eventCountIn, type QueueEvent } from '../store/layout.ts';
+import type { QueueReader } from '../store/queue-reader.ts';
+
+/** The most keys that are read at once to catch up. Each page costs the member a pass over all keys for events. */
+const pageKeys = 500;
+const deletionsMax = 2_000;
+
+/** An event as BullMQ wants it: its id, and its names and values in turn. */
+export type StreamEntry = [id: string, fields: string[]];
+
+/** The event with this index in the commit with this revision. An id has the form `REVISION-INDEX`. */
+type Position = { readonly revision: number; readonly index: number };
+
+function positionOf(id: string): Position {
+  if (!/^\d+(?:-\d+)?$/.test(id))
+    throw new RangeError(`lastEventId must be the id of an event, such as 0-0, got ${id}`);
+  const [revision = 0, index = 0] = id.split('-').map(Number);
+  return { revision, index };
+}
+
+/** Delivers a queue's events in the order of their commits, through outages and compactions. */
+export class EventStream {
+  readonly #reader: QueueReader;
+  #batches: AsyncGenerator<StreamEntry[], void> | null = null;
+  /** The id from which `#batches` goes on. */
+  #id = '';
+  /** Settles with the next batch. A read that has timed out leaves it to the next read. */
+  #next: { result: PromiseSettledResult<StreamEntry[] | void> | null; wake: AbortController } | null = null;
+
+  /** The reader's signal ends the stream. */
+  constructor(reader: QueueReader) {
+    this.#reader = reader;
+  }
+
+  /** The events after `id`, where `$` means the revision `start`. Resolves to null after `timeoutMs`, unless that is 0. */
+  async read(id: string, start: number, timeoutMs: number): Promise<StreamEntry[] | null> {
+    if (this.#batches === null || id !== this.#id) {
+      this.#batches = this.#follow(
+        id === '$' ? { revision: start, index: Infinity } : positionOf(id),
+        id !== '$',
+      );
+      [this.#id, this.#next] = [id, null];
+    }
+    const next = (this.#next ??= this.#request(this.#batches));
+    if (next.result === null) await pause(timeoutMs > 0 ? timeoutMs : 2 ** 31 - 1, next.wake.signal);
+    const { result } = next;
+    if (result === null) return null;
+    this.#next = null;
+    if (result.status === 'fulfilled' && result.value) {
+      this.#id = result.value.at(-1)?.[0] ?? id;
+      return result.value;
+    }
+    this.#batches = null;
+    if (result.status === 'rejected') throw result.reason;
+    return null;
+  }
+
+  #request(batches: AsyncGenerator<StreamEntry[], void>): { result: null; wake: AbortController } {
+    const next = { result: null, wake: new AbortController() };
+    void Promise.allSettled([batches.next().then(({ value }) => value)]).then(([result]) => {
+      Object.assign(next, { result });
+      next.wake.abort();
+    });
+    return next;
+  }
+
+  /** With `isBehind`, begins with the stored keys, because the history would also have events that were trimmed. */
+  async *#follow(start: Position, isBehind: boolean): AsyncGenerator<StreamEntry[], void> {
+    const { client, keys, signal } = this.#reader;
+    const range = { prefix: keys.events };
+    let position = start;
+    const take = (entries: readonly KeyValue[]): StreamEntry[] => {
+      const taken = entries.flatMap((entry) => entriesAfter(position, entry));
+      position = {
+        revision: entries.at(-1)?.modRevision ?? position.revision,
+        index: entries.length > 0 ? Infinity : position.index,
+      };
+      return taken;
+    };
+    for (let limit = pageKeys; !signal.aborted; ) {
+      try {
+        while (isBehind) {
+          const minModRevision = position.revision + Number(position.index === Infinity);
+          const page = await client.rangePage(range, {
+            minModRevision,
+            sort: { by: 'modRevision' },
+            limit,
+            signal,
+          });
+          const taken = take(page.items);
+          if (taken.length > 0) yield taken;
+          isBehind = page.more;
+          // This also goes back from a position that a restored store has not reached.
+          if (!isBehind) position = { revision: page.revision, index: Infinity };
+        }
+        const options = { startRevision: position.revision + 1, only: 'puts', signal } as const;
+        for await (const { events } of client.watch(range, options).batches()) {
+          const taken = take(events.map(({ entry }) => entry));
+          if (taken.length > 0) yield taken;
+        }
+      } catch (error) {
+        if (signal.aborted) return;
+        isBehind = true;
+        const isTooLarge =
+          error instanceof QuorateError && ['answer-too-large', 'response-too-large'].includes(error.code);
+        if (isTooLarge && limit > 1) limit = Math.ceil(limit / 2);
+        else if (isPassing(error)) await pauseAfter(error, signal);
+        else throw error;
+      }
+    }
+  }
+}
+
+function entriesAfter(position: Position, entry: KeyValue): StreamEntry[] {
+  const events = JSON.parse(entry.text() || '[]') as QueueEvent[];
+  const entries = events.map(
+    (event, index): StreamEntry => [
+      `${entry.modRevision}-${index}`,
+      Object.entries(event).flat().map(String),
+    ],
+  );
+  return entry.modRevision > position.revision ? entries : entries.slice(position.index + 1);
+}
+
+/** Removes the oldest events, and keeps at least `keep`. Resolves to the number of removed events. */
+export async function trimEvents(reader: QueueReader, keep: number): Promise<number> {
+  const { client, keys, signal } = reader;
+  const entries = await reader.list({ prefix: keys.events }, { keysOnly: true });
+  let [kept, removed] = [0, 0];
+  const unwanted = entries
+    .sort((a, b) => b.modRevision - a.modRevision)
+    .filter((entry) => {
+      const count = eventCountIn(entry.keyText());
+      if (count === 0 || kept >= keep) removed += count;
+      else kept += count;
+      return count === 0 || removed > 0;
+    })
+    .reverse();
+  for (let start = 0; start < unwanted.length; start += deletionsMax) {
+    const deletions = unwanted.slice(start, start + deletionsMax).map(({ key }) => operation.delete(key));
+    await client
+      .transaction()
+      .then(...nested(deletions))
+      .commit({ signal });
+  }
+  return removed;
+}

@@ -1,0 +1,115 @@
+import { isLocked } from '../operations/job-table.ts';
+import { proveWritable, type Suspect, takeStalled } from '../operations/stalled.ts';
+import { isPassing, pause, pauseAfter } from '../runner/outages.ts';
+import { nameIn, type Status } from '../store/layout.ts';
+import type { QueueReader } from '../store/queue-reader.ts';
+import type { Operation } from '../store/queue-transaction.ts';
+
+/** After an outage, living workers get this long to reconnect and renew their claims. */
+const graceMaxMs = 5_000;
+const probeIntervalMs = 100;
+/** A request that takes longer counts as an outage, because renewals may have waited as long. */
+const answerMaxMs = 1_000;
+
+/** Both functions fail in an outage instead of waiting, because a look from before an outage must not count after it. */
+export type StalledCheckAccess = {
+  read<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result>;
+  submit<Result>(operation: Operation<Result>): Promise<Result>;
+};
+
+export type StalledCheckOptions = {
+  readonly stalledInterval: number;
+  readonly lockDuration: number;
+  readonly maxStalledCount: number;
+};
+
+/**
+ * Takes jobs away from workers that have stopped renewing their claims. That needs two looks: the first finds an overdue
+ * claim, and the second finds it unchanged after the store has answered throughout a grace period.
+ */
+export class StalledCheck {
+  readonly #access: StalledCheckAccess;
+  readonly #options: StalledCheckOptions;
+  /** The last time at which a request was slow or has failed, by `performance.now()`. */
+  #outageMs = -Infinity;
+
+  constructor(access: StalledCheckAccess, options: StalledCheckOptions) {
+    this.#access = access;
+    this.#options = options;
+  }
+
+  /** Resolves to the ids of the jobs that it has put back. Waits through outages until the signal is aborted. */
+  async run(signal: AbortSignal): Promise<string[]> {
+    while (!signal.aborted) {
+      try {
+        const taken = await this.#lookTwice(signal);
+        if (taken !== null) return taken;
+      } catch (error) {
+        this.#outageMs = performance.now();
+        await pauseAfter(error, signal);
+        if (!isPassing(error) && !signal.aborted) throw error;
+      }
+    }
+    return [];
+  }
+
+  /** Resolves to null if an outage has come between the looks. */
+  async #lookTwice(signal: AbortSignal): Promise<string[] | null> {
+    const { stalledInterval, lockDuration, maxStalledCount } = this.#options;
+    const { keys, suspects } = await this.#timed(
+      this.#access.read(async (reader) => ({ keys: reader.keys, suspects: await overdue(reader) })),
+    );
+    if (suspects.length === 0) return [];
+    await this.#timed(this.#access.submit(proveWritable(keys)));
+    const startMs = performance.now();
+    // A worker that checks more often than the grace period lasts cannot miss an outage, so it need not wait as long.
+    const graceMs =
+      startMs - this.#outageMs < graceMaxMs
+        ? graceMaxMs
+        : Math.min(graceMaxMs, Math.max(stalledInterval, lockDuration));
+    while (performance.now() - startMs < graceMs) {
+      await this.#timed(
+        pause(probeIntervalMs, signal).then(async () =>
+          this.#access.read(async (reader) => reader.revision()),
+        ),
+      );
+      if (signal.aborted || this.#outageMs > startMs) return null;
+    }
+    const outcomes = await Promise.allSettled(
+      suspects.map(async (suspect) => this.#access.submit(takeStalled(keys, suspect, maxStalledCount))),
+    );
+    const taken = suspects.filter(
+      (_, index) => outcomes[index]?.status === 'fulfilled' && outcomes[index].value,
+    );
+    const failed = outcomes.find((outcome) => outcome.status === 'rejected');
+    // Report what has been taken. The next check meets the failure again if it lasts.
+    if (failed !== undefined && taken.length === 0) throw failed.reason;
+    return taken.map(({ id }) => id);
+  }
+
+  async #timed<Result>(request: Promise<Result>): Promise<Result> {
+    const startMs = performance.now();
+    const result = await request;
+    if (performance.now() - startMs > answerMaxMs) this.#outageMs = performance.now();
+    return result;
+  }
+}
+
+/** The active jobs without a claim that lasts, newest first, so that the oldest ends up at the front of the queue. */
+async function overdue(reader: QueueReader): Promise<Suspect[]> {
+  const { client, keys, signal } = reader;
+  const entries = await reader.list({ prefix: keys.index('active') }, { keysOnly: true });
+  const ids = entries.map((entry) => nameIn(entry.keyText())).reverse();
+  const stored =
+    ids.length === 0
+      ? []
+      : await client.getMany(
+          ids.map((id) => keys.status(id)),
+          { chunked: true, signal },
+        );
+  return ids.flatMap((id, index) => {
+    const version = stored[index]?.text() ?? 'null';
+    const status = JSON.parse(version) as Status | null;
+    return status?.state === 'active' && !isLocked(status, Date.now()) ? [{ id, version }] : [];
+  });
+}

@@ -1,0 +1,74 @@
+import { type KeyRange, operation, type RangePage } from '@quorate/client';
+import { concurrencyOf } from '../operations/claim.ts';
+import { pause } from '../runner/outages.ts';
+import { numberIn, parseMeta } from '../store/layout.ts';
+import type { QueueReader } from '../store/queue-reader.ts';
+
+/** `score` is the time at which the worker should claim a job, or 0 for now. */
+export type WakeUp = { readonly member: string; readonly score: number };
+
+const now: WakeUp = { member: '0', score: 0 };
+
+/**
+ * Resolves when a claim may succeed, or to null after `timeoutMs`. The watches begin at the revision of one read that
+ * has found nothing to do, so no change in between is missed.
+ */
+export async function waitForJob(
+  { client, keys, signal }: QueueReader,
+  timeoutMs: number,
+): Promise<WakeUp | null> {
+  const heads = (['waiting', 'prioritized', 'delayed', 'active'] as const).map((state) =>
+    operation.range({ prefix: keys.index(state) }, { limit: 1, keysOnly: true }),
+  );
+  const { revision, results } = await client
+    .transaction()
+    .then(operation.get(keys.meta), ...heads)
+    .commit({ signal });
+  const [stored, waiting, prioritized, delayed, active] = results as readonly RangePage[];
+  const meta = parseMeta(keys, stored?.items[0]?.text() ?? null);
+  const isPaused = meta.fields['paused'] !== undefined;
+  const isMaxed = (active?.count ?? 0) >= concurrencyOf(meta);
+  if (!isPaused && !isMaxed && (waiting?.count ?? 0) + (prioritized?.count ?? 0) > 0) return now;
+  const firstDelayed = delayed?.items[0]?.keyText();
+  const waitMs = Math.min(
+    timeoutMs,
+    firstDelayed === undefined ? Infinity : numberIn(firstDelayed) - Date.now(),
+  );
+  if (waitMs <= 0) return now;
+
+  const ending = new AbortController();
+  const end = (): void => ending.abort();
+  const firstChange = async (range: KeyRange, only?: 'puts' | 'deletions'): Promise<WakeUp | null> => {
+    const options = { startRevision: revision + 1, signal: ending.signal, ...(only && { only }) };
+    for await (const { events } of client.watch(range, options).batches()) {
+      const changed = events.map((event) => event.keyText());
+      if (changed.some((key) => !key.startsWith(keys.index('delayed')))) return now;
+      if (changed.length > 0) return { member: '1', score: Math.min(...changed.map(numberIn)) };
+    }
+    return null;
+  };
+  signal.throwIfAborted();
+  signal.addEventListener('abort', end);
+  // With Redis, a test's fake timers end the wait, and so does real time.
+  const fakeable = setTimeout(end, waitMs);
+  try {
+    return await Promise.race([
+      pause(waitMs, ending.signal).then(() => null),
+      firstChange({ key: keys.meta }),
+      ...(isPaused
+        ? []
+        : [
+            isMaxed
+              ? firstChange({ prefix: keys.index('active') }, 'deletions')
+              : firstChange({ prefix: keys.queued }, 'puts'),
+          ]),
+    ]);
+  } catch (error) {
+    if (ending.signal.aborted) return null;
+    throw error;
+  } finally {
+    clearTimeout(fakeable);
+    signal.removeEventListener('abort', end);
+    end();
+  }
+}

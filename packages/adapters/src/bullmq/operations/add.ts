@@ -1,0 +1,144 @@
+import type { JobJson } from 'bullmq';
+import type { QueueKeys, Status } from '../store/layout.ts';
+import type { Operation, QueueTransaction } from '../store/queue-transaction.ts';
+import { deduplicate } from './deduplication.ts';
+import { enqueue, type NewJob } from './enqueue.ts';
+import { type Job, JobTable, keyOf, parentKeyOf } from './job-table.ts';
+import { childKey, parentOf, putChild, releaseIfReady } from './parents.ts';
+import { Refusal } from './refusals.ts';
+
+/** Without `id`, the job gets the queue's next number. */
+export type Addition = Omit<NewJob, 'id'> & { readonly queue: QueueKeys; readonly id: string | undefined };
+
+/** Copies what BullMQ has given, because the program may change its options before the job is stored. */
+export function toAddition(
+  queue: QueueKeys,
+  job: JobJson,
+  id: string | undefined,
+  waitsForChildren?: boolean,
+): Addition {
+  const parent = job.parent && { ...job.parent, id: `${job.parent.id}` };
+  return {
+    queue,
+    id: id ? `${id}` : undefined,
+    name: job.name,
+    data: JSON.parse(job.data || '{}'),
+    opts: JSON.parse(JSON.stringify(job.opts)),
+    timestamp: job.timestamp,
+    relations: { parent, schedulerId: job.repeatJobKey, deduplicationId: job.deduplicationId },
+    waitsForChildren,
+  };
+}
+
+/** The parents that a call has touched, by their keys: those that got only completed children may be ready to run. */
+type Parents = Map<string, Job | 'waits'>;
+
+export function addJob(addition: Addition): Operation<string> {
+  return {
+    reads: readsOf(addition),
+    prefetch: async (tx) => prefetch(tx, [addition]),
+    run: async (tx) => {
+      const parents: Parents = new Map();
+      const id = await add(new JobTable(tx, addition.queue), addition, parents);
+      await releaseParents(parents);
+      return id;
+    },
+  };
+}
+
+/** Adds jobs to any queues in one commit. A job that is refused gives BullMQ's negative code, as with Redis. */
+export function addJobs(home: QueueKeys, additions: readonly Addition[]): Operation<(string | number)[]> {
+  return {
+    reads: additions.reduce((sum, addition) => sum + readsOf(addition), additions.length),
+    prefetch: async (tx) => prefetch(tx, additions),
+    run: async (tx) => {
+      const table = new JobTable(tx, home);
+      const parents: Parents = new Map();
+      const results: (string | number)[] = [];
+      for (const addition of additions) {
+        try {
+          results.push(await add(await table.other(addition.queue.name), addition, parents));
+        } catch (error) {
+          if (!(error instanceof Refusal)) throw error;
+          // A parent whose child was refused must not run without it.
+          parents.set(parentKeyOf(addition.relations ?? {}) ?? '', 'waits');
+          results.push(error.code);
+        }
+      }
+      await releaseParents(parents);
+      return results;
+    },
+  };
+}
+
+function readsOf({ id, relations }: Addition): number {
+  return (
+    Number(id !== undefined) +
+    (relations?.deduplicationId === undefined ? 0 : 2) +
+    (relations?.parent ? 1 : 0)
+  );
+}
+
+async function prefetch(tx: QueueTransaction, additions: readonly Addition[]): Promise<void> {
+  const keys = new Set<string>();
+  for (const { queue, id, relations } of additions) {
+    keys.add(queue.meta).add(queue.counters);
+    if (id !== undefined) keys.add(queue.job(id));
+    if (relations?.deduplicationId !== undefined) keys.add(queue.deduplication(relations.deduplicationId));
+  }
+  await Promise.allSettled(Array.from(keys, async (key) => tx.peek(key)));
+}
+
+async function add(queue: JobTable, addition: Addition, parents: Parents): Promise<string> {
+  const { queue: _, ...fields } = addition;
+  const link = addition.relations?.parent;
+  const parent = link && (await (await queue.other(link.queueKey)).load(link.id, 'peek'));
+  if (parent === null)
+    throw new Refusal('missingParent', { command: 'addJob', job: parentKeyOf({ parent: link }) ?? '' });
+  const number = await queue.nextId();
+  const job = { ...fields, id: addition.id ?? number };
+  // A missing job needs no check, because the commit checks the counter that any new job advances.
+  if (addition.id !== undefined && (await queue.tx.peek(queue.keys.job(job.id))) !== null) {
+    if (link !== undefined) await adopt(queue, job.id, link, parents);
+    queue.emit('duplicated', { jobId: job.id });
+    return job.id;
+  }
+  const { deduplication } = job.opts;
+  const earlierId = deduplication?.id ? await deduplicate(queue, job, deduplication) : null;
+  if (earlierId !== null) return earlierId;
+  const added = await enqueue(queue, job);
+  if (link !== undefined) await attach(added, parents);
+  return job.id;
+}
+
+/** Gives an existing job a parent, unless it has another one. */
+async function adopt(queue: JobTable, id: string, link: Status['parent'], parents: Parents): Promise<void> {
+  const seen = (await queue.load(id, 'peek')) as Job;
+  const parent = await parentOf(seen, 'peek');
+  if (parent !== null && keyOf(parent) !== parentKeyOf({ parent: link }))
+    throw new Refusal('otherParent', { command: 'addJob', job: parentKeyOf({ parent: link }) ?? '' });
+  // A flow that is added again changes nothing, so its commit need not check each of its jobs.
+  const isKnown = parent !== null && (await queue.tx.peek(childKey(parent, kindOf(seen), seen))) !== null;
+  if (isKnown && JSON.stringify(link) === JSON.stringify(seen.status.parent)) return;
+  await attach(queue.update((await queue.load(id)) as Job, { parent: link }), parents);
+}
+
+function kindOf({ status }: Job): 'processed' | 'unprocessed' {
+  return status.state === 'completed' ? 'processed' : 'unprocessed';
+}
+
+async function attach(child: Job, parents: Parents): Promise<void> {
+  let parent = (await parentOf(child)) as Job;
+  if (!parent.status.hasChildren) parent = parent.queue.update(parent, { hasChildren: true });
+  const kind = kindOf(child);
+  putChild(parent, kind, child, child.status.returnvalue);
+  if (kind === 'unprocessed') parents.set(keyOf(parent), 'waits');
+  else if (!parents.has(keyOf(parent))) parents.set(keyOf(parent), parent);
+}
+
+async function releaseParents(parents: Parents): Promise<void> {
+  for (const parent of parents.values()) {
+    const present = parent === 'waits' ? null : await parent.queue.load(parent.id);
+    if (present !== null) await releaseIfReady(present);
+  }
+}

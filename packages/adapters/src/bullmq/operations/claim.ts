@@ -1,0 +1,134 @@
+import type { JobJson, RateLimiterOptions } from 'bullmq';
+import { digits, type Limiter, type Meta, nameIn, numberIn, type QueueKeys } from '../store/layout.ts';
+import { getJson, type NextRank, type Operation } from '../store/queue-transaction.ts';
+import { promote } from './enqueue.ts';
+import { type Job, JobTable, toJobJson } from './job-table.ts';
+
+/** How many due jobs one operation promotes. Others follow with the next operations. */
+const promotionsMax = 16;
+
+/** The worker that asks for a job. */
+export type Claimant = {
+  readonly token: string;
+  readonly name: string | undefined;
+  readonly lockDuration: number;
+  readonly limiter: RateLimiterOptions | undefined;
+};
+
+/** BullMQ's answer to a claim: the job and its id, or how long the rate limit lasts, or when the next job is due. */
+export type Next = [job: JobJson | null, id: string | 0, limitedMs: number, dueAt: number];
+
+/** Orders the claims of one millisecond. */
+let claims = 0;
+
+/** Resolves to null if more due jobs must be promoted first, unless `mustDecide` is set. */
+export function claimJob(keys: QueueKeys, claimant: Claimant, mustDecide: boolean): Operation<Next | null> {
+  return {
+    reads: 2,
+    prefetch: async (tx, nextRank) => prefetchClaim(new JobTable(tx, keys), claimant, nextRank),
+    run: async (tx) => claim(new JobTable(tx, keys), claimant, mustDecide),
+  };
+}
+
+export async function prefetchClaim(
+  queue: JobTable,
+  { limiter }: Claimant,
+  nextRank: NextRank,
+): Promise<void> {
+  const rank = nextRank('claim');
+  const load = async (): Promise<void> => {
+    const [{ fields }, waiting] = await Promise.all([queue.meta(), queue.first('waiting', rank + 1)]);
+    if (fields['paused'] !== undefined) return;
+    const isLimited = limiter !== undefined || fields['max'] !== undefined;
+    const entry =
+      waiting[rank] ?? (await queue.first('prioritized', rank + 1 - waiting.length))[rank - waiting.length];
+    await Promise.allSettled([
+      entry !== undefined && queue.prefetch(nameIn(entry)),
+      isLimited && queue.tx.get(queue.keys.limiter),
+    ]);
+  };
+  await Promise.allSettled([load(), queue.first('delayed', 1)]);
+}
+
+export async function claim(queue: JobTable, claimant: Claimant, mustDecide: boolean): Promise<Next | null> {
+  const { tx } = queue;
+  const meta = await queue.meta();
+  const dueAt = await promoteDue(queue);
+  const limit = {
+    max: Number(meta.fields['max'] ?? claimant.limiter?.max),
+    duration: Number(meta.fields['duration'] ?? claimant.limiter?.duration),
+  };
+  const window = Number.isNaN(limit.max) ? null : await getJson<Limiter>(tx, queue.keys.limiter);
+  const limitedMs = limitedFor(window, limit.max, tx.now);
+  if (limitedMs > 0) return [null, 0, limitedMs, 0];
+  if (meta.fields['paused'] !== undefined || (await isMaxed(queue, meta))) return [null, 0, 0, 0];
+  const [waiting] = await queue.first('waiting', 1);
+  // A due job that is still delayed may have a higher priority. It cannot pass a job without a priority.
+  if (waiting === undefined && dueAt <= tx.now && !mustDecide) return null;
+  const entry = waiting ?? (await queue.first('prioritized', 1))[0];
+  if (entry === undefined) return [null, 0, 0, dueAt === Infinity ? 0 : dueAt];
+  const job = await queue.loadEntry(entry);
+  const content = job && (await queue.content(job.id));
+  if (job === null || content === null) {
+    tx.delete(entry);
+    return null;
+  }
+  if (!Number.isNaN(limit.max) && job.status.deferredFailure === undefined) {
+    const isOpen = window !== null && window.until > tx.now;
+    const until = isOpen ? window.until : tx.now + Math.floor(Math.abs(limit.duration));
+    tx.put(
+      queue.keys.limiter,
+      JSON.stringify({ count: isOpen ? window.count + 1 : 1, until } satisfies Limiter),
+    );
+  }
+  return [toJobJson(job.id, content, activate(job, claimant).status), job.id, 0, 0];
+}
+
+function activate(job: Job, { token, name, lockDuration }: Claimant): Job {
+  const { queue, status } = job;
+  const { now } = queue.tx;
+  claims = (claims + 1) % 1e6;
+  queue.emit('active', { jobId: job.id, prev: 'waiting' });
+  return queue.update(job, {
+    state: 'active',
+    order: `${digits(now)}-${digits(claims, 6)}`,
+    // BullMQ's token 0 asks for no lock.
+    claim: token === '0' ? undefined : { token, deadline: now + Number(lockDuration) },
+    processedOn: now,
+    processedBy: name || status.processedBy,
+    attemptsStarted: (status.attemptsStarted ?? 0) + 1,
+  });
+}
+
+/** Promotes some of the jobs that are due. Resolves to the due time of the first job that stays delayed, or Infinity. */
+export async function promoteDue(queue: JobTable): Promise<number> {
+  const due: string[] = [];
+  for (;;) {
+    const next = (await queue.first('delayed', due.length + 1))[due.length];
+    const dueAt = next === undefined ? Infinity : numberIn(next);
+    if (next !== undefined && dueAt <= queue.tx.now && due.length < promotionsMax) {
+      due.push(next);
+      continue;
+    }
+    await Promise.all(due.map(async (entry) => queue.prefetch(nameIn(entry))));
+    for (const entry of due) {
+      const job = await queue.loadEntry(entry);
+      if (job !== null) await promote(job);
+    }
+    return dueAt;
+  }
+}
+
+/** For how many more milliseconds no job may start, if `max` may start in a window. */
+export function limitedFor(window: Limiter | null, max: number, now: number): number {
+  return window !== null && window.count >= max ? Math.max(0, window.until - now) : 0;
+}
+
+export function concurrencyOf({ fields }: Meta): number {
+  return Number(fields['concurrency'] ?? Infinity);
+}
+
+async function isMaxed(queue: JobTable, meta: Meta): Promise<boolean> {
+  const concurrency = concurrencyOf(meta);
+  return concurrency < Infinity && (await queue.first('active', concurrency)).length >= concurrency;
+}

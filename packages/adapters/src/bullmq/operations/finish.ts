@@ -1,0 +1,205 @@
+// The ways in which a worker lets go of an active job.
+import { digits, type FinishedState, type Limiter, type QueueKeys, type Status } from '../store/layout.ts';
+import { getJson, type Operation } from '../store/queue-transaction.ts';
+import { claim, type Claimant, type Next, prefetchClaim, promoteDue } from './claim.ts';
+import { releaseAtFinish } from './deduplication.ts';
+import { moveToDelayed, moveToReady, waitingChildrenSlot } from './enqueue.ts';
+import { type Job, JobTable } from './job-table.ts';
+import { countFinished } from './metrics.ts';
+import { childKey, detach, hasChildren, parentOf, reportCompletion, reportFailure } from './parents.ts';
+import { Refusal } from './refusals.ts';
+import { prefetchRetention, removeExcess, type Retention } from './retention.ts';
+
+/** A job, and the token with which a worker has claimed it. */
+export type Held = { readonly queue: QueueKeys; readonly id: string; readonly token: string };
+
+/** Returns the worker if it wants its next job. That can change while the operation waits through an outage. */
+export type NextClaimant = () => Claimant | null;
+
+export type Finish = Held & {
+  readonly state: FinishedState;
+  /** The result, or the failure. */
+  readonly changes: Partial<Status>;
+  readonly attemptsMax: number;
+  readonly retention: Retention;
+  /** For how many minutes the metrics are kept. 0 counts nothing. */
+  readonly metricsMinutes: number;
+  readonly next: NextClaimant;
+};
+
+export type Finished = {
+  readonly next: Next | null;
+  readonly finishedOn: number;
+  readonly hasExcess: boolean;
+};
+
+/** Refuses the call unless the job is active under this token. An overdue claim still counts. */
+function checkHeld({ id, status }: Job, token: string, command: string): void {
+  const subject = { command, job: id, state: 'active' };
+  if (token !== '0' && status.claim === undefined) throw new Refusal('missingLock', subject);
+  if (token !== '0' && status.claim?.token !== token) throw new Refusal('otherLock', subject);
+  if (status.state !== 'active') throw new Refusal('wrongState', subject);
+}
+
+/** An operation on a job that a worker holds. */
+function onHeld<Result>(
+  { queue, id }: Held,
+  command: string,
+  run: (job: Job) => Promise<Result>,
+): Operation<Result> {
+  return {
+    reads: 2,
+    prefetch: async (tx) => Promise.allSettled([tx.get(queue.status(id)), tx.get(queue.counters)]),
+    run: async (tx) => run(await new JobTable(tx, queue).require(id, command)),
+  };
+}
+
+export function finishJob(finish: Finish): Operation<Finished> {
+  const { id, state, retention, metricsMinutes } = finish;
+  return {
+    reads: (retention.count ?? 0) > 0 || retention.age !== undefined ? 5 : 4,
+    prefetch: async (tx, nextRank) => {
+      const queue = new JobTable(tx, finish.queue);
+      const claimant = finish.next();
+      await Promise.allSettled([
+        queue.load(id).then(async (job) => job && prefetchParent(job)),
+        claimant && prefetchClaim(queue, claimant, nextRank),
+        prefetchRetention(queue, state, retention, nextRank),
+        metricsMinutes > 0 && tx.get(queue.keys.metrics(state)),
+      ]);
+    },
+    run: async (tx) => {
+      const queue = new JobTable(tx, finish.queue);
+      const hasExcess = await end(await queue.require(id, 'moveToFinished'), finish);
+      if (metricsMinutes > 0) await countFinished(queue, state, metricsMinutes);
+      const claimant = finish.next();
+      const next = claimant && (await claim(queue, claimant, false));
+      const isIdle = claimant === null || (next?.[0] === null && next[2] + next[3] === 0);
+      if (isIdle && (await isDrained(queue, claimant !== null))) queue.emit('drained');
+      return { next, finishedOn: tx.now, hasExcess };
+    },
+  };
+}
+
+async function prefetchParent(child: Job): Promise<void> {
+  const parent = await parentOf(child);
+  if (parent !== null) await child.queue.tx.get(childKey(parent, 'unprocessed', child));
+}
+
+/** Resolves to true if more finished jobs are beyond the retention than this commit can remove. */
+async function end(job: Job, { state, token, changes, retention, attemptsMax }: Finish): Promise<boolean> {
+  const { queue, id } = job;
+  const subject = { command: 'moveToFinished', job: id };
+  if (state === 'completed') {
+    if (await hasChildren(job, 'unprocessed')) throw new Refusal('pendingChildren', subject);
+    if (await hasChildren(job, 'failed')) throw new Refusal('failedChildren', subject);
+  }
+  checkHeld(job, token, subject.command);
+  await releaseAtFinish(job);
+  const { returnvalue, failedReason = '' } = changes;
+  await (state === 'completed' ? reportCompletion(job, returnvalue) : reportFailure(job, failedReason));
+  const attemptsMade = (job.status.attemptsMade ?? 0) + 1;
+  let hasExcess = false;
+  if (retention.count === 0) {
+    await queue.delete(job);
+    await detach(job, null);
+  } else {
+    const finishedOn = queue.tx.now;
+    const cleared = { claim: undefined, ...(state === 'failed' && { deferredFailure: undefined }) };
+    queue.update(job, { ...changes, ...cleared, state, order: digits(finishedOn), finishedOn, attemptsMade });
+    hasExcess = await removeExcess(queue, state, retention);
+  }
+  const detail = state === 'completed' ? { returnvalue: JSON.stringify(returnvalue) } : { failedReason };
+  queue.emit(state, { jobId: id, ...detail, prev: 'active' });
+  if (state === 'failed' && attemptsMade >= attemptsMax)
+    queue.emit('retries-exhausted', { jobId: id, attemptsMade });
+  return hasExcess;
+}
+
+async function isDrained(queue: JobTable, hasClaimed: boolean): Promise<boolean> {
+  if (hasClaimed && (await queue.meta()).fields['paused'] !== undefined) return false;
+  for (const state of ['waiting', 'active', 'prioritized'] as const)
+    if ((await queue.first(state, 1)).length > 0) return false;
+  return true;
+}
+
+/** Delays an active job. With `countsAttempt`, this is a retry after a backoff. */
+export function delayJob(
+  held: Held,
+  time: { readonly from: number; readonly delay: number },
+  { changes, countsAttempt, next }: { changes: Partial<Status>; countsAttempt: boolean; next: NextClaimant },
+): Operation<Next | null> {
+  const delaying = onHeld(held, 'moveToDelayed', async (job) => {
+    checkHeld(job, held.token, 'moveToDelayed');
+    const attemptsMade = (job.status.attemptsMade ?? 0) + Number(countsAttempt);
+    await moveToDelayed(job, time, { ...changes, attemptsMade, claim: undefined });
+    const claimant = next();
+    const claimed = claimant && (await claim(job.queue, claimant, false));
+    return claimed?.[0] ? claimed : null;
+  });
+  return {
+    ...delaying,
+    reads: 4,
+    prefetch: async (tx, nextRank) => {
+      const claimant = next();
+      const claiming = claimant && prefetchClaim(new JobTable(tx, held.queue), claimant, nextRank);
+      await Promise.allSettled([delaying.prefetch?.(tx, nextRank), claiming]);
+    },
+  };
+}
+
+/** Retries an active job without a backoff. */
+export function retryJob(held: Held, isFirst: boolean, changes: Partial<Status>): Operation<void> {
+  return onHeld(held, 'retryJob', async (job) => {
+    const { queue, status } = job;
+    checkHeld(job, held.token, 'retryJob');
+    await promoteDue(queue);
+    const attemptsMade = (status.attemptsMade ?? 0) + 1;
+    moveToReady(job, await queue.readySlot(status.priority, isFirst), { ...changes, attemptsMade });
+  });
+}
+
+/** Puts an active job back as the next one to run. Resolves to the milliseconds that the rate limit's window has left. */
+export function returnJob(held: Held): Operation<number> {
+  return onHeld(held, 'moveJobFromActiveToWait', async (job) => {
+    const { queue, status } = job;
+    if (held.token !== '0' || status.state === 'active') {
+      checkHeld(job, held.token, 'moveJobFromActiveToWait');
+      moveToReady(job, await queue.frontSlot(status.priority));
+    }
+    const window = await getJson<Limiter>(queue.tx, queue.keys.limiter);
+    return Math.max(0, (window?.until ?? 0) - queue.tx.now);
+  });
+}
+
+/** Lets an active job wait for its children, or for the one with the key `child`. Resolves to false if there is none. */
+export function awaitChildren(held: Held, child: string | undefined): Operation<boolean> {
+  const command = 'moveToWaitingChildren';
+  return onHeld(held, command, async (job) => {
+    const { queue, id } = job;
+    if (await hasChildren(job, 'failed')) throw new Refusal('failedChildren', { command, job: id });
+    const isPending =
+      child === undefined
+        ? await hasChildren(job, 'unprocessed')
+        : (await queue.tx.get(queue.keys.child(id, 'unprocessed', child))) !== null;
+    if (!isPending) return false;
+    checkHeld(job, held.token, command);
+    queue.update(job, { ...waitingChildrenSlot(queue.tx.now), claim: undefined });
+    queue.emit('waiting-children', { jobId: id, prev: 'active' });
+    return true;
+  });
+}
+
+/** Resolves to false if the worker has lost the job. */
+export function renewClaim({ queue, id, token }: Held, durationMs: number): Operation<boolean> {
+  return {
+    reads: 1,
+    prefetch: async (tx) => tx.get(queue.status(id)),
+    run: async (tx) => {
+      const job = await new JobTable(tx, queue).load(id);
+      if (job?.status.claim === undefined || job.status.claim.token !== token) return false;
+      job.queue.update(job, { claim: { token, deadline: tx.now + Number(durationMs) } });
+      return true;
+    },
+  };
+}

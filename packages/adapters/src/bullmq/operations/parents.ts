@@ -1,0 +1,125 @@
+import { type ChildKind, nameIn } from '../store/layout.ts';
+import { releaseAtRemoval } from './deduplication.ts';
+import { moveToDelayed, moveToReady } from './enqueue.ts';
+import { type Job, type JobTable, keyOf } from './job-table.ts';
+
+/** What a parent stores about a child. The key alone would not tell the queue from an id that has colons. */
+export type ChildRecord = { readonly queue: string; readonly id: string; readonly value?: unknown };
+
+export async function parentOf({ queue, status }: Job, read: 'get' | 'peek' = 'get'): Promise<Job | null> {
+  return status.parent === undefined
+    ? null
+    : (await queue.other(status.parent.queueKey)).load(status.parent.id, read);
+}
+
+export async function hasChildren({ queue, id, status }: Job, kind: ChildKind): Promise<boolean> {
+  return status.hasChildren === true && (await queue.tx.first(queue.keys.child(id, kind), 1)).length > 0;
+}
+
+export function childKey(parent: Job, kind: ChildKind, child: Pick<Job, 'queue' | 'id'>): string {
+  return parent.queue.keys.child(parent.id, kind, keyOf(child));
+}
+
+/** `value` is the result of a processed child, or the reason of an ignored one. */
+export function putChild(parent: Job, kind: ChildKind, child: Job, value?: unknown): void {
+  const record: ChildRecord = { queue: child.queue.keys.name, id: child.id, value };
+  parent.queue.tx.put(childKey(parent, kind, child), JSON.stringify(record));
+}
+
+/** Resolves to false if the parent does not have the child among that kind. */
+export async function takeChild(parent: Job, kind: ChildKind, child: Job): Promise<boolean> {
+  const { tx } = parent.queue;
+  if ((await tx.get(childKey(parent, kind, child))) === null) return false;
+  tx.delete(childKey(parent, kind, child));
+  return true;
+}
+
+/** Loads the child that a key of its parent names. Null if the child has been removed. */
+export async function loadChild(parent: Job, key: string): Promise<Job | null> {
+  const text = await parent.queue.tx.get(key);
+  if (text === null) throw new Error(`the job ${keyOf(parent)} has no child ${nameIn(key)}`);
+  const { queue, id } = JSON.parse(text) as ChildRecord;
+  return (await parent.queue.other(queue)).load(id);
+}
+
+/** Lets a parent run, after its delay if it has one. */
+async function release(parent: Job): Promise<void> {
+  const { queue, status } = parent;
+  const { delay = 0, priority } = status;
+  if (delay > 0) return moveToDelayed(parent, { from: queue.tx.now, delay });
+  queue.update(parent, await queue.readySlot(priority, true));
+  queue.emit('waiting', { jobId: parent.id, prev: 'waiting-children' });
+}
+
+export async function releaseIfReady(parent: Job): Promise<void> {
+  if (await isReady(parent)) await release(parent);
+}
+
+async function isReady(parent: Job): Promise<boolean> {
+  return parent.status.state === 'waiting-children' && !(await hasChildren(parent, 'unprocessed'));
+}
+
+export async function reportCompletion(child: Job, result: unknown): Promise<void> {
+  const parent = await parentOf(child);
+  if (parent === null || !(await takeChild(parent, 'unprocessed', child))) return;
+  putChild(parent, 'processed', child, result);
+  await releaseIfReady(parent);
+}
+
+/** Applies the child's option for its failure. Without such an option, the parent goes on waiting. */
+export async function reportFailure(child: Job, reason: string): Promise<void> {
+  const {
+    fpof: failsParent,
+    cpof: continuesParent,
+    idof: isIgnored,
+    rdof: isRemoved,
+  } = child.status.parent ?? {};
+  const parent = failsParent || continuesParent || isIgnored || isRemoved ? await parentOf(child) : null;
+  if (parent === null || !(await takeChild(parent, 'unprocessed', child))) return;
+  const { state, delay } = parent.status;
+  if (failsParent) {
+    putChild(parent, 'failed', child);
+    if (state === 'failed') return;
+    const changes = {
+      deferredFailure: `child ${keyOf(child)} failed`,
+      delay: state === 'delayed' ? 0 : delay,
+    };
+    const doomed = parent.queue.update(parent, changes);
+    if (state === 'waiting-children' || state === 'delayed') await release(doomed);
+    return;
+  }
+  if (continuesParent || isIgnored) putChild(parent, 'ignored', child, reason);
+  if (continuesParent && state === 'waiting-children') await release(parent);
+  else await releaseIfReady(parent);
+}
+
+/** Makes the parent wait again for a finished child that is retried. */
+export async function reportRetry(child: Job): Promise<void> {
+  const parent = await parentOf(child);
+  if (parent === null) return;
+  for (const kind of child.status.state === 'failed'
+    ? (['failed', 'ignored'] as const)
+    : (['processed'] as const))
+    if (await takeChild(parent, kind, child)) return putChild(parent, 'unprocessed', child);
+}
+
+/**
+ * Stops the parent's wait for a child. Resolves to false if it was not waiting for it. If that was its last child, the
+ * parent can run, but a purge of the parent's own queue removes the parent too.
+ */
+export async function detach(child: Job, purged: JobTable | null): Promise<boolean> {
+  const parent = await parentOf(child);
+  if (parent === null || !(await takeChild(parent, 'unprocessed', child))) return false;
+  if (!(await isReady(parent))) return true;
+  if (parent.queue.keys.name === purged?.keys.name) await purge(parent);
+  else if (purged === null) moveToReady(parent, await parent.queue.readySlot(0, true));
+  else parent.queue.update(parent, await parent.queue.readySlot(0, true));
+  return true;
+}
+
+/** Removes a job without an event, as `drain`, `clean` and `obliterate` do. */
+export async function purge(job: Job): Promise<void> {
+  await detach(job, job.queue);
+  await releaseAtRemoval(job);
+  await job.queue.delete(job);
+}

@@ -1,0 +1,63 @@
+import { type FinishedState, nameIn, numberIn, type QueueKeys } from '../store/layout.ts';
+import type { NextRank, Operation } from '../store/queue-transaction.ts';
+import { JobTable } from './job-table.ts';
+import { detach } from './parents.ts';
+
+/** Which finished jobs stay: the newest `count`, for at most `age` seconds. A negative count keeps all. */
+export type Retention = { readonly count?: number; readonly age?: number; readonly limit?: number };
+
+/** The most jobs that one operation removes, which leaves room in the commit for finishing a job and claiming one. */
+const removalsMax = 20;
+
+export async function prefetchRetention(
+  queue: JobTable,
+  state: FinishedState,
+  { count = -1, age }: Retention,
+  nextRank: NextRank,
+): Promise<void> {
+  const rank = nextRank(state);
+  if (count === 0 || (count < 0 && age === undefined)) return;
+  const stored = count > 0 ? await queue.tx.count(queue.keys.index(state)) : 0;
+  const excess = count > 0 ? stored + rank + 1 - count : 0;
+  // Do not read more of the index than `removeExcess` will, or this commit conflicts with other workers' for nothing.
+  const wanted = excess > 0 ? Math.min(excess, rank + 1) : 1;
+  const entry = excess > 0 || age !== undefined ? (await queue.first(state, wanted))[wanted - 1] : undefined;
+  if (entry !== undefined && excess > 0) await queue.load(nameIn(entry));
+}
+
+/** Removes some of the oldest jobs that are beyond the retention. Resolves to true if more may be left. */
+export async function removeExcess(
+  queue: JobTable,
+  state: FinishedState,
+  retention: Retention,
+): Promise<boolean> {
+  const { count = -1, age, limit = Infinity } = retention;
+  const { tx } = queue;
+  if (count <= 0 && age === undefined) return false;
+  const excess = count > 0 ? (await tx.count(queue.keys.index(state))) - count : 0;
+  const oldest = age === undefined ? -Infinity : tx.now - age * 1_000;
+  const entries: string[] = [];
+  while (entries.length < Math.min(Math.max(excess, age === undefined ? 0 : limit), removalsMax)) {
+    const next = (await queue.first(state, entries.length + 1))[entries.length];
+    if (next === undefined || (entries.length >= excess && numberIn(next) > oldest)) break;
+    entries.push(next);
+  }
+  await Promise.allSettled(entries.map(async (entry) => queue.load(nameIn(entry))));
+  for (const [index, entry] of entries.entries()) {
+    if (index > 0 && !tx.hasRoom) return true;
+    const job = await queue.loadEntry(entry);
+    if (job === null) continue;
+    await detach(job, null);
+    await queue.delete(job);
+  }
+  return entries.length === removalsMax;
+}
+
+/** One more step of `removeExcess`. */
+export function applyRetention(
+  keys: QueueKeys,
+  state: FinishedState,
+  retention: Retention,
+): Operation<boolean> {
+  return { reads: 100, run: async (tx) => removeExcess(new JobTable(tx, keys), state, retention) };
+}

@@ -1,0 +1,152 @@
+import type { JobsOptions, RepeatableOptions } from 'bullmq';
+import type { QueueKeys, Scheduler } from '../store/layout.ts';
+import { getJson, type Operation } from '../store/queue-transaction.ts';
+import { enqueue } from './enqueue.ts';
+import { type Job, JobTable } from './job-table.ts';
+import { purge } from './parents.ts';
+import { Refusal } from './refusals.ts';
+
+/** How many later slots an interval tries if its job id is taken, as with Redis. */
+const slotsMax = 32;
+
+/** BullMQ's options for a scheduler's job. */
+export type ScheduledOptions = JobsOptions & { readonly repeat?: { every?: number; offset?: number | null } };
+
+export type Upsert = {
+  readonly id: string;
+  /** BullMQ computes the next time for a pattern, but not for an interval. */
+  readonly nextOfPattern: number;
+  readonly rules: RepeatableOptions;
+  readonly template: Pick<Scheduler, 'data' | 'opts'>;
+  readonly jobOptions: ScheduledOptions;
+};
+
+function jobIdOf(schedulerId: string, dueAt: number): string {
+  return `repeat:${schedulerId}:${dueAt}`;
+}
+
+export async function schedulerOf({ tx, keys }: JobTable, id: string | undefined): Promise<Scheduler | null> {
+  return id === undefined ? null : getJson(tx, keys.scheduler(id));
+}
+
+/** Whether this is the latest job of a scheduler, which would stop without it. */
+export async function isLatestScheduled({ queue, id, status }: Job): Promise<boolean> {
+  const scheduler = await schedulerOf(queue, status.schedulerId);
+  return scheduler !== null && id === jobIdOf(status.schedulerId as string, scheduler.next);
+}
+
+/** The first time after `now` that is `offset` past a multiple of `every`. */
+function nextAligned(now: number, every: number, offset: number): number {
+  const aligned = Math.floor(now / every) * every + offset;
+  return aligned > now ? aligned : aligned + every;
+}
+
+/** The due time of an interval's next job. Times that have been missed are skipped. */
+function nextOfInterval(previous: number, now: number, every: number, offset: number): number {
+  return Math.floor(previous + every >= now ? previous + every : nextAligned(now, every, offset));
+}
+
+function firstOfInterval(now: number, every: number, offset: number, startDate: number | undefined): number {
+  if (startDate) return Math.max(Math.floor(startDate), now);
+  return offset > 0 ? Math.floor(nextAligned(now, every, offset)) : now;
+}
+
+/** Creates or changes a scheduler, and replaces its next job. Resolves to that job's id and delay. */
+export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[string, number]> {
+  const { id, rules, template, jobOptions } = upsert;
+  const { name, pattern, tz, every, limit, startDate, endDate } = rules;
+  return {
+    reads: 6,
+    prefetch: async (tx) => Promise.allSettled([tx.get(keys.scheduler(id)), tx.get(keys.counters)]),
+    run: async (tx) => {
+      const queue = new JobTable(tx, keys);
+      const before = await schedulerOf(queue, id);
+      const pending = before && (await queue.load(jobIdOf(id, before.next)));
+      const isReplaced =
+        pending !== null && ['delayed', 'prioritized', 'waiting'].includes(pending.status.state);
+      if (isReplaced) await purge(pending);
+      let next = upsert.nextOfPattern;
+      let offset = rules.offset ?? jobOptions.repeat?.offset ?? 0;
+      if (every) {
+        if (before?.every !== every) next = firstOfInterval(tx.now, every, offset, startDate);
+        else next = isReplaced ? before.next : nextOfInterval(before.next, tx.now, every, offset);
+        offset = Math.floor(offset || next % every);
+      }
+      for (let slots = 0; (await queue.content(jobIdOf(id, next))) !== null; slots += 1) {
+        if (!every) throw new Refusal('scheduledIdTaken', { command: 'addJobScheduler' });
+        if (slots === slotsMax) throw new Refusal('scheduledSlotsTaken', { command: 'addJobScheduler' });
+        next += every;
+      }
+      const fields = { name, pattern, tz, every, limit, startDate, endDate, ...template, next };
+      const keptOffset = isReplaced ? (rules.offset ?? before?.offset) : offset;
+      const scheduler = { ...fields, offset: keptOffset, iterations: before?.iterations ?? 1 };
+      return schedule(queue, id, before, scheduler, jobOptions);
+    },
+  };
+}
+
+/** Adds the job after `producerId`, unless that is not the latest. Resolves to the new job's id, or to null. */
+export function advanceScheduler(
+  keys: QueueKeys,
+  { id, nextOfPattern, jobOptions }: Pick<Upsert, 'id' | 'nextOfPattern' | 'jobOptions'>,
+  producerId: string | undefined,
+): Operation<string | null> {
+  return {
+    prefetch: async (tx) => Promise.allSettled([tx.get(keys.scheduler(id)), tx.get(keys.counters)]),
+    run: async (tx) => {
+      const queue = new JobTable(tx, keys);
+      const before = await schedulerOf(queue, id);
+      if (before === null || producerId !== jobIdOf(id, before.next)) return null;
+      const every = before.every ?? jobOptions.repeat?.every;
+      const offset = before.offset ?? jobOptions.repeat?.offset ?? 0;
+      const next = every ? nextOfInterval(before.next, tx.now, Number(every), offset) : nextOfPattern;
+      if ((await queue.content(jobIdOf(id, next))) !== null) {
+        queue.emit('duplicated', { jobId: jobIdOf(id, next) });
+        return null;
+      }
+      const scheduler = { ...before, next, iterations: before.iterations + 1 };
+      return (await schedule(queue, id, before, scheduler, jobOptions))[0];
+    },
+  };
+}
+
+/** Stores a scheduler and its next job. */
+async function schedule(
+  queue: JobTable,
+  id: string,
+  before: Scheduler | null,
+  scheduler: Scheduler,
+  options: ScheduledOptions,
+): Promise<[string, number]> {
+  const { tx, keys } = queue;
+  const { next, name, data } = scheduler;
+  if (before !== null) tx.delete(keys.schedule({ id, next: before.next }));
+  tx.put(keys.schedule({ id, next }), '');
+  tx.put(keys.scheduler(id), JSON.stringify(scheduler));
+  await queue.nextId();
+  const [jobId, delay] = [jobIdOf(id, next), Math.max(0, next - tx.now)];
+  const opts = { ...options, jobId, delay };
+  const relations = { schedulerId: id, deduplicationId: opts.deduplication?.id };
+  await enqueue(queue, { id: jobId, name, data, opts, timestamp: tx.now, relations });
+  return [jobId, delay];
+}
+
+/** Removes a scheduler, and its next job if that is still delayed. Resolves to false if there is no such scheduler. */
+export function removeScheduler(keys: QueueKeys, id: string): Operation<boolean> {
+  return {
+    freesSpace: true,
+    run: async (tx) => {
+      const queue = new JobTable(tx, keys);
+      const scheduler = await schedulerOf(queue, id);
+      if (scheduler === null) return false;
+      const job = await queue.load(jobIdOf(id, scheduler.next));
+      if (job?.status.state === 'delayed') {
+        await queue.delete(job);
+        queue.emit('removed', { jobId: job.id, prev: 'delayed' });
+      }
+      tx.delete(keys.scheduler(id));
+      tx.delete(keys.schedule({ id, next: scheduler.next }));
+      return true;
+    },
+  };
+}

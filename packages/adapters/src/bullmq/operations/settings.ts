@@ -1,0 +1,67 @@
+// Changes to a queue as a whole.
+import { isDeepStrictEqual } from 'node:util';
+import type { Limiter, Meta, QueueEvent, QueueKeys } from '../store/layout.ts';
+import { getJson, type Operation } from '../store/queue-transaction.ts';
+import { freeId } from './deduplication.ts';
+import { JobTable } from './job-table.ts';
+
+/** A null value removes a field. Resolves to the number of fields that were added or removed. */
+async function setFields(
+  queue: JobTable,
+  changes: Readonly<Record<string, string | number | null>>,
+): Promise<number> {
+  const meta = await queue.meta();
+  const entries = Object.entries({ ...meta.fields, ...changes });
+  const fields = Object.fromEntries(
+    entries.flatMap(([name, value]) => (value === null ? [] : [[name, `${value}`]])),
+  );
+  // Each new Queue sets the same fields again, and a write would make the commits of all other processes conflict.
+  if (!isDeepStrictEqual(fields, meta.fields))
+    queue.tx.put(queue.keys.meta, JSON.stringify({ ...meta, fields } satisfies Meta));
+  return Math.abs(Object.keys(fields).length - Object.keys(meta.fields).length);
+}
+
+export function changeMeta(
+  keys: QueueKeys,
+  changes: Readonly<Record<string, string | number | null>>,
+): Operation<number> {
+  return { run: async (tx) => setFields(new JobTable(tx, keys), changes) };
+}
+
+export function setPaused(keys: QueueKeys, isPaused: boolean): Operation<void> {
+  return {
+    run: async (tx) => {
+      const queue = new JobTable(tx, keys);
+      await setFields(queue, { paused: isPaused ? 1 : null });
+      queue.emit(isPaused ? 'paused' : 'resumed');
+    },
+  };
+}
+
+/** Lets no job of a rate-limited worker start for this time. */
+export function setRateLimit(keys: QueueKeys, ms: number): Operation<void> {
+  const count = Number.MAX_SAFE_INTEGER;
+  return {
+    run: async (tx) =>
+      tx.put(keys.limiter, JSON.stringify({ count, until: tx.now + Number(ms) } satisfies Limiter)),
+  };
+}
+
+/** Resolves to 1 if a window was open, and otherwise to 0. */
+export function removeRateLimit(keys: QueueKeys): Operation<number> {
+  return {
+    run: async (tx) => {
+      const window = await getJson<Limiter>(tx, keys.limiter);
+      if (window !== null) tx.delete(keys.limiter);
+      return Number(window !== null && window.until > tx.now);
+    },
+  };
+}
+
+export function removeDeduplication(keys: QueueKeys, id: string, jobId?: string): Operation<number> {
+  return { run: async (tx) => freeId(new JobTable(tx, keys), id, jobId) };
+}
+
+export function publishEvent(keys: QueueKeys, event: QueueEvent): Operation<void> {
+  return { reads: 0, run: async (tx) => tx.emit(keys, event) };
+}

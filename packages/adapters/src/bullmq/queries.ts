@@ -1,0 +1,208 @@
+// The getters that need more than one key.
+import type { DependenciesOpts, IQueueBackend, JobJson } from 'bullmq';
+import { isLocked, toJobJson } from './operations/job-table.ts';
+import type { ChildRecord } from './operations/parents.ts';
+import {
+  type ChildKind,
+  childKinds,
+  digits,
+  type FinishedState,
+  type Metrics,
+  nameIn,
+  priorityDigits,
+  QueueKeys,
+  type Scheduler,
+  type State,
+  states,
+} from './store/layout.ts';
+import { allRanks, boundsOf, type QueueReader, type Ranks } from './store/queue-reader.ts';
+
+type Answer<Method extends 'getDependencies' | 'paginate' | 'getMetrics'> = Awaited<
+  ReturnType<IQueueBackend[Method]>
+>;
+
+/** The state for one of BullMQ's names. Null for `paused`, because the jobs of a paused queue stay where they are. */
+export function stateOf(type: string): State | null {
+  return type === 'wait' ? 'waiting' : (states.find((state) => state === type) ?? null);
+}
+
+function indexOf({ keys }: QueueReader, type: string): string | null {
+  const state = stateOf(type);
+  return type === 'repeat' ? keys.schedule() : state && keys.index(state);
+}
+
+/** With `dueBefore`, counts only those delayed jobs that are due before that time. */
+export async function countJobs(
+  reader: QueueReader,
+  types: readonly string[],
+  dueBefore?: number,
+): Promise<number[]> {
+  const revision = types.length > 1 ? await reader.revision() : 0;
+  return Promise.all(
+    types.map(async (type) => {
+      const prefix = indexOf(reader, type);
+      if (prefix === null) return 0;
+      const isBounded = type === 'delayed' && dueBefore !== undefined;
+      return reader.count(
+        isBounded ? { from: prefix, to: prefix + digits(dueBefore) } : { prefix },
+        revision,
+      );
+    }),
+  );
+}
+
+export async function countByPriority(reader: QueueReader, priorities: readonly number[]): Promise<number[]> {
+  const { keys } = reader;
+  const revision = await reader.revision();
+  const prefixOf = (priority: number): string =>
+    Number(priority) === 0 ? keys.index('waiting') : keys.index('prioritized') + priorityDigits(priority);
+  return Promise.all(
+    priorities.map(async (priority) => reader.count({ prefix: prefixOf(priority) }, revision)),
+  );
+}
+
+export async function jobIds(reader: QueueReader, type: string, ranks: Ranks): Promise<string[]> {
+  const prefix = indexOf(reader, type);
+  const ids =
+    prefix === null
+      ? []
+      : (await reader.slice(prefix, ranks, true)).entries.map((entry) => nameIn(entry.keyText()));
+  // These are lists in Redis, whose ascending ranges BullMQ reverses.
+  return ranks.isAscending && ['wait', 'waiting', 'active'].includes(type) ? ids.reverse() : ids;
+}
+
+export async function jobJson(
+  reader: QueueReader,
+  id: string,
+  keys?: QueueKeys,
+): Promise<JobJson | undefined> {
+  const job = await reader.job(id, keys);
+  return job === null ? undefined : toJobJson(id, job.content, job.status);
+}
+
+/** Some children of one kind, by BullMQ's keys for them, and the number of all of that kind. */
+export async function children(
+  reader: QueueReader,
+  id: string,
+  kind: ChildKind,
+  ranks: Ranks = allRanks,
+): Promise<{ found: (readonly [string, ChildRecord])[]; count: number }> {
+  const { entries, count } = await reader.slice(reader.keys.child(id, kind), ranks, false);
+  return {
+    found: entries.map((entry) => [nameIn(entry.keyText()), JSON.parse(entry.text())] as const),
+    count,
+  };
+}
+
+export async function dependencies(
+  reader: QueueReader,
+  id: string,
+  options: DependenciesOpts,
+): Promise<Answer<'getDependencies'>> {
+  const isPaged = childKinds.some((kind) => options[kind]);
+  const kinds = isPaged ? childKinds.filter((kind) => options[kind]) : childKinds;
+  const parts = kinds.map(async (kind) => {
+    const { cursor = 0, count: size = 20 } = options[kind] ?? {};
+    const ranks = isPaged ? { start: cursor, end: cursor + size - 1, isAscending: true } : allRanks;
+    const { found, count } = await children(reader, id, kind, ranks);
+    const hasValues = kind === 'processed' || kind === 'ignored';
+    const page = hasValues
+      ? Object.fromEntries(found.map(([key, { value }]) => [key, value]))
+      : found.map(([key]) => key);
+    // As with Redis, the cursor returns to 0 at the end, except that of failed children.
+    const next = kind === 'failed' || cursor + size < count ? cursor + size : 0;
+    return {
+      [kind]: page,
+      ...(isPaged && { [`next${kind[0]?.toUpperCase()}${kind.slice(1)}Cursor`]: next }),
+    };
+  });
+  return Object.assign({}, ...(await Promise.all(parts)));
+}
+
+/** `key` is BullMQ's name for a job's processed or unprocessed children. */
+export async function paginate(
+  reader: QueueReader,
+  key: string,
+  ranks: Ranks,
+  withJobs: boolean,
+): Promise<Answer<'paginate'>> {
+  const colon = key.lastIndexOf(':');
+  const id = key.slice(reader.keys.name.length + 1, colon);
+  const isProcessed = key.slice(colon + 1) === 'processed';
+  const { found, count } = await children(reader, id, isProcessed ? 'processed' : 'unprocessed', ranks);
+  const jobs = withJobs
+    ? found.map(async ([, child]) => jobJson(reader, child.id, new QueueKeys(child.queue)))
+    : [];
+  return {
+    cursor: '0',
+    items: found.map(([child, { value }]) => (isProcessed ? { id: child, v: value } : { id: child })),
+    total: count,
+    jobs: (await Promise.all(jobs)).filter((job) => job !== undefined),
+  };
+}
+
+/** The unprocessed children of a job, and theirs, each before its parent. The children of a locked job are left out. */
+export async function* unprocessedTree(
+  read: <Result>(query: (reader: QueueReader) => Promise<Result>) => Promise<Result>,
+  root: { readonly keys: QueueKeys; readonly id: string },
+  skipsFailed: boolean,
+  visited: Set<string> = new Set(),
+): AsyncGenerator<{ readonly keys: QueueKeys; readonly id: string; readonly isLocked: boolean }, void> {
+  const listed = await read(async (reader) =>
+    reader.list({ prefix: root.keys.child(root.id, 'unprocessed') }),
+  );
+  for (let start = 0; start < listed.length; start += 100) {
+    const page = listed.slice(start, start + 100).filter((entry) => !visited.has(nameIn(entry.keyText())));
+    const names = page
+      .map((entry) => JSON.parse(entry.text()) as ChildRecord)
+      .map(({ queue, id }) => ({ keys: new QueueKeys(queue), id }));
+    const jobs = await read(async (reader) =>
+      Promise.all(names.map(async ({ keys, id }) => reader.job(id, keys))),
+    );
+    for (const [index, name] of names.entries()) {
+      const status = jobs[index]?.status;
+      visited.add(`${name.keys.name}:${name.id}`);
+      if (status === undefined || (skipsFailed && status.state === 'failed')) continue;
+      const isHeld = isLocked(status, Date.now());
+      if (!isHeld && status.hasChildren) yield* unprocessedTree(read, name, skipsFailed, visited);
+      yield { ...name, isLocked: isHeld };
+    }
+  }
+}
+
+/** A scheduler as BullMQ wants it, with text for values. */
+export function schedulerFields({
+  next: _,
+  iterations,
+  data,
+  opts,
+  ...rules
+}: Scheduler): Record<string, string> {
+  const template = { data: JSON.stringify(data), opts: JSON.stringify(opts) };
+  const fields = [
+    ...Object.entries({ ...rules, ic: iterations }),
+    ...Object.entries(template).filter(([, text]) => text !== '{}'),
+  ];
+  return Object.fromEntries(
+    fields.flatMap(([name, value]) => (value === undefined || value === null ? [] : [[name, `${value}`]])),
+  );
+}
+
+/** The counts of the minutes come newest first. */
+export async function metrics(
+  reader: QueueReader,
+  state: FinishedState,
+  start: number,
+  end: number,
+): Promise<Answer<'getMetrics'>> {
+  const { keys } = reader;
+  const entries = await reader.list({ prefix: keys.metrics(state) });
+  const stored = new Map(entries.map((entry) => [entry.keyText(), entry.text()]));
+  const head = JSON.parse(stored.get(keys.metrics(state)) ?? 'null') as Metrics | null;
+  if (head === null) return [[], [], 0];
+  const [first, after] = boundsOf({ start, end }, head.length);
+  const countAt = (_: unknown, index: number): string =>
+    stored.get(keys.minute(state, head.end - 1 - first - index)) ?? '0';
+  const counts = Array.from({ length: Math.max(0, after - first) }, countAt);
+  return [[head.count, head.previousTime, head.previousCount].map(String), counts, head.length];
+}

@@ -1,0 +1,97 @@
+import type { QuorateClient } from '@quorate/client';
+import { trimEvents } from './background/events.ts';
+import { applyRetention, type Retention } from './operations/retention.ts';
+import { type Call, Lane } from './runner/lane.ts';
+import { isPassing, withinTime } from './runner/outages.ts';
+import type { FinishedState, QueueKeys } from './store/layout.ts';
+import { QueueReader } from './store/queue-reader.ts';
+import type { Operation } from './store/queue-transaction.ts';
+
+/** The calls of workers wait through outages. All other calls are a producer's. */
+export type Role = 'producer' | 'worker';
+
+/** A queue's events are trimmed about once for this many. */
+const trimmingEvents = 1_000;
+/** BullMQ's default for the length of a queue's events. */
+const defaultEventsMax = 10_000;
+
+/** What the backends of one factory share: a lane for each busy queue and role, and the cleanups that follow commits. */
+export class Queues {
+  readonly client: QuorateClient;
+  readonly #timeoutMs: number;
+  readonly #lanes = new Map<string, Lane>();
+  /** The running cleanups, by queue and then by kind. */
+  readonly #cleanups = new Map<string, Map<string, Promise<void>>>();
+
+  constructor(client: QuorateClient, timeoutMs: number) {
+    this.client = client;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  submit<Result>(queue: QueueKeys, role: Role, operation: Operation<Result>): Call<Result> {
+    const name = `${role} ${queue.name}`;
+    const lane =
+      this.#lanes.get(name) ??
+      new Lane({
+        client: this.client,
+        queue,
+        timeoutMs: role === 'worker' ? null : this.#timeoutMs,
+        onEvents: (keys, count) => this.noteEvents(keys, count),
+        onIdle: () => this.#lanes.delete(name),
+      });
+    this.#lanes.set(name, lane);
+    return lane.submit(operation);
+  }
+
+  /** Resolves when the earlier calls have ended, so that a read sees a write that the program has not awaited. */
+  settled(queue: QueueKeys, role: Role): Promise<void> | undefined {
+    return this.#lanes.get(`${role} ${queue.name}`)?.settled();
+  }
+
+  /** Runs a query within a producer's time. */
+  async read<Result>(queue: QueueKeys, query: (reader: QueueReader) => Promise<Result>): Promise<Result> {
+    return withinTime(this.#timeoutMs, async (signal) => query(new QueueReader(this.client, queue, signal)));
+  }
+
+  /** Trims by chance, so that processes which add only a few jobs do their share too. */
+  noteEvents(queue: QueueKeys, count: number, keep?: number): void {
+    if (Math.random() * trimmingEvents >= count) return;
+    this.#cleanUp(queue, 'events', async () => {
+      await this.read(queue, async (reader) => {
+        const { fields } = await reader.meta();
+        await trimEvents(reader, keep ?? Number(fields['opts.maxLenEvents'] ?? defaultEventsMax));
+      });
+    });
+  }
+
+  /** Removes the finished jobs that a worker's commit had no room for, until the signal is aborted. */
+  finishRetention(queue: QueueKeys, state: FinishedState, retention: Retention, signal: AbortSignal): void {
+    this.#cleanUp(queue, state, async () => {
+      for (let hasMore = true; hasMore && !signal.aborted; )
+        hasMore = await this.submit(queue, 'producer', applyRetention(queue, state, retention)).result;
+    });
+  }
+
+  /** Resolves when the queue's running cleanups have ended. */
+  async cleanedUp(queue: QueueKeys): Promise<void> {
+    await Promise.all(this.#cleanups.get(queue.name)?.values() ?? []);
+  }
+
+  #cleanUp(queue: QueueKeys, kind: string, work: () => Promise<void>): void {
+    const running = this.#cleanups.get(queue.name) ?? new Map<string, Promise<void>>();
+    if (running.has(kind)) return;
+    const done = work().catch((error: unknown) => {
+      // A later commit starts the cleanup again.
+      if (isPassing(error) || (error as { code?: unknown }).code === 'client-closed') return;
+      process.emitWarning(
+        `bullmq: cannot remove old ${kind === 'events' ? kind : `${kind} jobs`} of ${queue.name}: ${String(error)}`,
+        'QuorateWarning',
+      );
+    });
+    running.set(
+      kind,
+      done.then(() => void (running.delete(kind) && running.size === 0 && this.#cleanups.delete(queue.name))),
+    );
+    this.#cleanups.set(queue.name, running);
+  }
+}

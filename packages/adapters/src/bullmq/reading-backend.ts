@@ -1,0 +1,186 @@
+import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq';
+import { type ClientRecord, Connection } from './connection.ts';
+import { concurrencyOf, limitedFor } from './operations/claim.ts';
+import { holderIn } from './operations/deduplication.ts';
+import * as queries from './queries.ts';
+import {
+  childKinds,
+  type FinishedState,
+  type Limiter,
+  nameIn,
+  numberIn,
+  type Scheduler,
+} from './store/layout.ts';
+
+type Answer<Method extends 'getDependencies' | 'paginate' | 'getMetrics'> = ReturnType<IQueueBackend[Method]>;
+
+/** The methods of BullMQ's backend that only read. `IQueueBackend` has their contracts. */
+export abstract class ReadingBackend extends Connection {
+  async getState(id: string): Promise<JobState | 'unknown'> {
+    return (await this.read(async (reader) => reader.status(id)))?.state ?? 'unknown';
+  }
+
+  async isJobInState(type: string, id: string): Promise<boolean> {
+    const state = queries.stateOf(type);
+    if (state === null && type !== 'paused') throw new Error(`Unknown job state: ${type}`);
+    return (await this.getState(id)) === state;
+  }
+
+  async isFinished(id: string, withOutcome = false): Promise<number | [number, string]> {
+    const status = await this.read(async (reader) => reader.status(id));
+    let answer: [number, string] = [0, ''];
+    if (status === null) answer = [-1, `Missing key for job ${this.toKey(id)}. isFinished`];
+    else if (status.state === 'completed') answer = [1, JSON.stringify(status.returnvalue)];
+    else if (status.state === 'failed') answer = [2, status.failedReason ?? ''];
+    return withOutcome ? answer : answer[0];
+  }
+
+  async isMaxed(): Promise<boolean> {
+    const prefix = this.queue.index('active');
+    return this.read(
+      async (reader) => concurrencyOf(await reader.meta()) <= (await reader.count({ prefix })),
+    );
+  }
+
+  async getJobData(id: string): Promise<JobJson | undefined> {
+    return this.read(async (reader) => queries.jobJson(reader, id));
+  }
+
+  async getDeduplicationJobId(id: string): Promise<string | null> {
+    const text = await this.read(async (reader) => reader.text(this.queue.deduplication(id)));
+    return holderIn(text, Date.now())?.jobId ?? null;
+  }
+
+  async getJobLogs(
+    id: string,
+    start: number,
+    end: number,
+    isAscending: boolean,
+  ): Promise<{ logs: string[]; count: number }> {
+    const { entries, count } = await this.read(async (reader) =>
+      reader.slice(this.queue.log(id), { start, end, isAscending }, false),
+    );
+    return { logs: entries.map((entry) => entry.text()), count };
+  }
+
+  async getRateLimitTtl(jobsMax?: number): Promise<number> {
+    const [{ fields }, window] = await this.read(async (reader) =>
+      Promise.all([reader.meta(), reader.json<Limiter>(this.queue.limiter)]),
+    );
+    const max = jobsMax || fields['max'];
+    // Without a limit, Redis answers with the TTL of its key, which is -2 for a missing one.
+    return limitedFor(window, Number(max ?? 0), Date.now()) || (max === undefined ? -2 : 0);
+  }
+
+  async getCounts(types: JobType[], dueBefore?: number): Promise<number[]> {
+    return this.read(async (reader) => queries.countJobs(reader, types, dueBefore));
+  }
+
+  async getCountsPerPriority(priorities: number[]): Promise<number[]> {
+    return this.read(async (reader) => queries.countByPriority(reader, priorities));
+  }
+
+  async getRanges(types: JobType[], start = 0, end = 1, isAscending = false): Promise<[string][]> {
+    const ranks = { start, end, isAscending };
+    // BullMQ's type says that each list has one id, but it takes any number.
+    return this.read(async (reader) =>
+      Promise.all(types.map(async (type) => queries.jobIds(reader, type, ranks) as Promise<[string]>)),
+    );
+  }
+
+  async getDependencyCounts(id: string, types: string[]): Promise<number[]> {
+    const prefixes = types.map((type) =>
+      this.queue.child(id, childKinds.find((kind) => kind === type) ?? 'failed'),
+    );
+    return this.read(async (reader) => {
+      const revision = await reader.revision();
+      return Promise.all(prefixes.map(async (prefix) => reader.count({ prefix }, revision)));
+    });
+  }
+
+  async getDependencies(id: string, options: DependenciesOpts = {}): Answer<'getDependencies'> {
+    return this.read(async (reader) => queries.dependencies(reader, id, options));
+  }
+
+  async getProcessedChildrenValues(id: string): Promise<Record<string, string>> {
+    const { found } = await this.read(async (reader) => queries.children(reader, id, 'processed'));
+    return Object.fromEntries(found.map(([key, { value }]) => [key, JSON.stringify(value)]));
+  }
+
+  async getIgnoredChildrenFailures(id: string): Promise<Record<string, string>> {
+    const { found } = await this.read(async (reader) => queries.children(reader, id, 'ignored'));
+    return Object.fromEntries(found.map(([key, { value }]) => [key, value as string]));
+  }
+
+  async paginate(
+    key: string,
+    { start, end, fetchJobs = false }: { start: number; end: number; fetchJobs?: boolean },
+  ): Answer<'paginate'> {
+    return this.read(async (reader) =>
+      queries.paginate(reader, key, { start, end, isAscending: true }, fetchJobs),
+    );
+  }
+
+  async getMetrics(state: FinishedState, start = 0, end = -1): Answer<'getMetrics'> {
+    return this.read(async (reader) => queries.metrics(reader, state, start, end));
+  }
+
+  /** In the form of Redis' `CLIENT LIST`, where a space ends a value. */
+  async getClientList(): Promise<string[]> {
+    const entries = await this.read(async (reader) => reader.list({ prefix: this.queue.clients }));
+    const lines = entries.map((entry) => {
+      const { name, host, pid } = JSON.parse(entry.text()) as ClientRecord;
+      const fields = Object.entries({ id: nameIn(entry.keyText()), addr: host, pid, name });
+      return fields.map(([field, value]) => `${field}=${`${value}`.replaceAll(/\s/g, '_')}`).join(' ');
+    });
+    return [lines.join('\n')];
+  }
+
+  async getQueueMeta(): Promise<Record<string, string>> {
+    return (await this.read(async (reader) => reader.meta())).fields;
+  }
+
+  async getQueueMetaFields(names: string[]): Promise<(string | null)[]> {
+    const fields = new Map(Object.entries(await this.getQueueMeta()));
+    return names.map((name) => fields.get(name) ?? null);
+  }
+
+  async getQueueMetaField(name: string): Promise<string | null> {
+    return (await this.getQueueMetaFields([name]))[0] ?? null;
+  }
+
+  async hasQueueMetaField(name: string): Promise<boolean> {
+    return (await this.getQueueMetaField(name)) !== null;
+  }
+
+  async getJobScheduler(id: string): Promise<[string[] | null, string | null]> {
+    const scheduler = await this.#scheduler(id);
+    return scheduler === null
+      ? [null, null]
+      : [Object.entries(queries.schedulerFields(scheduler)).flat(), String(scheduler.next)];
+  }
+
+  async isJobScheduler(id: string): Promise<boolean> {
+    return (await this.#scheduler(id)) !== null;
+  }
+
+  async getJobSchedulerData(id: string): Promise<Record<string, string>> {
+    const scheduler = await this.#scheduler(id);
+    return scheduler === null ? {} : queries.schedulerFields(scheduler);
+  }
+
+  async getJobSchedulersRange(start: number, end: number, isAscending: boolean): Promise<string[]> {
+    const { entries } = await this.read(async (reader) =>
+      reader.slice(this.queue.schedule(), { start, end, isAscending }, true),
+    );
+    return entries.flatMap((entry) => [nameIn(entry.keyText()), String(numberIn(entry.keyText()))]);
+  }
+
+  async getJobSchedulersCount(): Promise<number> {
+    return this.read(async (reader) => reader.count({ prefix: this.queue.schedule() }));
+  }
+
+  async #scheduler(id: string): Promise<Scheduler | null> {
+    return this.read(async (reader) => reader.json<Scheduler>(this.queue.scheduler(id)));
+  }
+}

@@ -1,0 +1,171 @@
+import {
+  type Operation as StoreOperation,
+  operation,
+  type QuorateClient,
+  QuorateError,
+} from '@quorate/client';
+import { parseMeta, type QueueKeys } from '../store/layout.ts';
+import { commitMaxBytes } from '../store/limits.ts';
+import type { Operation } from '../store/queue-transaction.ts';
+import { Draft, type Write } from './draft.ts';
+import { RevisionSnapshot, type Snapshot, TransactSnapshot } from './snapshots.ts';
+
+/** A nested transaction may have as many operations as the lists around it leave of 128: here 100 + 3 × 8. */
+const largeComparisonsMax = 100;
+const nestedOperations = 8;
+const largeAttemptsMax = 100;
+
+/** A commit that was sent, and the outcomes of the batch's first operations if it takes effect. */
+export type Attempt = {
+  readonly outcomes: readonly PromiseSettledResult<unknown>[];
+  readonly draft: Draft;
+  /** A revision before the commit. */
+  readonly revision: number;
+};
+
+export type Batch = {
+  readonly client: QuorateClient;
+  readonly queue: QueueKeys;
+  readonly operations: readonly Operation<unknown>[];
+  readonly signal: AbortSignal;
+  readonly needsReceipt: boolean;
+  readonly onlyDeletes: boolean;
+  /** Called before each commit, so that the caller knows the one whose outcome is unknown. */
+  onAttempt(attempt: Attempt): void;
+};
+
+/** Ends a run of `transact` whose reads cannot be checked. Only the first `fitting` operations fit. */
+class Overflow extends Error {
+  readonly fitting: number;
+
+  constructor(fitting: number) {
+    super('the batch is too large for one transaction');
+    this.fitting = fitting;
+  }
+}
+
+/** Commits as many of the operations as fit, and at least one. Rejects with the client's error. */
+export async function commitBatch(batch: Batch): Promise<Attempt> {
+  try {
+    return await batch.client.transact(
+      async (tx) => {
+        const attempt = await runOperations(batch, new TransactSnapshot(tx), false);
+        for (const { key, value, ttlSeconds } of attempt.draft.writes()) {
+          if (value === null) tx.delete(key);
+          else tx.put(key, value, ttlSeconds === undefined ? {} : { ttlSeconds });
+        }
+        return attempt;
+      },
+      { signal: batch.signal, label: 'bullmq' },
+    );
+  } catch (error) {
+    if (!(error instanceof Overflow)) throw error;
+    const operations = batch.operations.slice(0, Math.max(1, error.fitting));
+    const isAlone = error.fitting === 0 && batch.operations.length === 1;
+    return (isAlone ? commitLarge : commitBatch)({ ...batch, operations });
+  }
+}
+
+async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean): Promise<Attempt> {
+  const { client, queue, operations, signal, onlyDeletes } = batch;
+  // The count must not be older than the snapshot, which the first answer fixes.
+  const count = async (prefix: string): Promise<number> =>
+    meta.then(() => client.count({ prefix }, { signal }));
+  const draft = new Draft({ snapshot, count, receiptIn: batch.needsReceipt ? queue : null, onlyDeletes });
+  // Every commit checks `meta`, so a write to that key fences a commit whose outcome is unknown.
+  const meta = draft.get(queue.meta);
+  const ranks = new Map<string, number>();
+  const nextRank = (name: string): number => ranks.set(name, (ranks.get(name) ?? -1) + 1).get(name) as number;
+  // If a prefetch fails, either the draft has noted the error, or `run` meets it again.
+  await Promise.allSettled([meta, ...operations.map(async (each) => each.prefetch?.(draft, nextRank))]);
+  parseMeta(queue, await meta);
+  const outcomes: PromiseSettledResult<unknown>[] = [];
+  for (const each of operations) {
+    const rollBack = draft.savepoint();
+    const [outcome] = await Promise.allSettled([each.run(draft)]);
+    if (draft.failure !== null) throw draft.failure.error;
+    if (outcome.status === 'rejected') rollBack();
+    if (!isLarge && !draft.isEmpty) {
+      if (!draft.fitsReads || (!draft.fitsWrites && outcomes.length === 0))
+        throw new Overflow(outcomes.length);
+      if (!draft.fitsWrites) {
+        rollBack();
+        break;
+      }
+    }
+    outcomes.push(outcome);
+  }
+  const attempt = { outcomes, draft, revision: snapshot.revision };
+  batch.onAttempt(attempt);
+  return attempt;
+}
+
+/**
+ * Commits one operation that is beyond the limits of `transact`, with nested transactions.
+ *
+ * Such a commit takes no turns, so busy producers could make it fail for ever. Therefore it is sent from inside
+ * `transact`. After a conflict, that transaction rewrites the queue's counters. If a producer has changed them, this
+ * conflicts too, and the next run has the turn.
+ */
+async function commitLarge(batch: Batch): Promise<Attempt> {
+  const { client, queue, signal } = batch;
+  for (let attempts = 0; attempts < largeAttemptsMax; attempts += 1) {
+    const committed = await client.transact(
+      async (tx) => {
+        const counters = await tx.get(queue.counters);
+        const attempt = await tryLarge(batch);
+        if (attempt === null && counters !== null && !batch.onlyDeletes)
+          tx.put(queue.counters, counters.value);
+        return attempt;
+      },
+      { signal, label: 'bullmq' },
+    );
+    if (committed !== null) return committed;
+  }
+  throw new QuorateError('conflict', `others changed the queue ${queue.name} during every attempt`);
+}
+
+/** Resolves to null after a conflict. */
+async function tryLarge(batch: Batch): Promise<Attempt | null> {
+  const { client, queue, signal } = batch;
+  const { revision } = await client.rangePage({ key: queue.meta }, { countOnly: true, signal });
+  const snapshot = new RevisionSnapshot(client, revision, signal);
+  const attempt = await runOperations(batch, snapshot, true).catch((error: unknown) => {
+    if (error instanceof QuorateError && error.code === 'compacted') return null;
+    throw error;
+  });
+  if (attempt === null || attempt.draft.isEmpty) return attempt;
+  const { draft } = attempt;
+  const hint = 'Split the flow, or give its jobs less data. About 1,000 small jobs fit.';
+  if (draft.bytes > commitMaxBytes) {
+    const message = `this call must be one commit, whose limit is ${commitMaxBytes / 1024} KiB, but it needs ${draft.bytes} bytes`;
+    throw new QuorateError('request-too-large', message, { hint });
+  }
+  if (snapshot.comparisons > largeComparisonsMax) {
+    const message = `this call must be one commit, which can depend on ${largeComparisonsMax} stored keys, but it depends on ${snapshot.comparisons}`;
+    throw new QuorateError('too-many-operations', message, {
+      hint: 'Change fewer existing jobs in one call.',
+    });
+  }
+  const writes = [
+    ...draft.writes().map(toOperation),
+    ...draft.deletedPrefixes.map((prefix) => operation.deleteRange({ prefix })),
+  ];
+  const transaction = client.transaction().if(...snapshot.conditions());
+  const { succeeded } = await transaction.then(...nested(writes)).commit({ signal });
+  return succeeded ? attempt : null;
+}
+
+function toOperation({ key, value, ttlSeconds }: Write): StoreOperation {
+  if (value === null) return operation.delete(key);
+  return operation.put(key, value, ttlSeconds === undefined ? {} : { ttlSeconds });
+}
+
+/** Groups operations into nested transactions until one list takes them. */
+export function nested(operations: readonly StoreOperation[]): readonly StoreOperation[] {
+  if (operations.length <= largeComparisonsMax) return operations;
+  const groups: StoreOperation[] = [];
+  for (let start = 0; start < operations.length; start += nestedOperations)
+    groups.push(operation.transaction({ success: operations.slice(start, start + nestedOperations) }));
+  return nested(groups);
+}

@@ -1,0 +1,197 @@
+import { setImmediate as nextIteration } from 'node:timers/promises';
+import { type QuorateClient, QuorateError } from '@quorate/client';
+import type { QueueKeys } from '../store/layout.ts';
+import type { Operation } from '../store/queue-transaction.ts';
+import { type Attempt, type Batch, commitBatch } from './commit.ts';
+import { isPassing, pauseAfter, throughOutages, withinTime } from './outages.ts';
+import { hasCommitted } from './receipts.ts';
+
+/** A batch takes no more operations than could fit, and leaves room for reads that they do not expect. */
+const batchOperationsMax = 63;
+const batchReadsMax = 100;
+const pendingMax = 250_000;
+
+export type LaneOptions = {
+  readonly client: QuorateClient;
+  readonly queue: QueueKeys;
+  /** How long a producer's batch may take. Null for the lane of workers, which waits through outages. */
+  readonly timeoutMs: number | null;
+  onEvents(queue: QueueKeys, count: number): void;
+  onIdle(): void;
+};
+
+/** An operation that was submitted. */
+export type Call<Result> = {
+  /** If the call is withdrawn while its commit is under way, this still settles with what that commit has done. */
+  readonly result: Promise<Result>;
+  /** Keeps the operation out of later attempts, and rejects `result` with the reason. */
+  withdraw(reason: Error): void;
+};
+
+type Pending = PromiseWithResolvers<unknown> & {
+  readonly operation: Operation<unknown>;
+  readonly number: number;
+  withdrawal: Error | null;
+  /** The store has refused a batch with this operation, so it gets a commit of its own. */
+  isAlone: boolean;
+  /** The store has refused this cleanup because it is full. */
+  onlyDeletes: boolean;
+};
+
+/** Commits the operations of one queue's producers, or of its workers, in batches and in the order of their calls. */
+export class Lane {
+  readonly #options: LaneOptions;
+  /** The calls from the index `#head` on have not ended. */
+  #pending: Pending[] = [];
+  #head = 0;
+  #submitted = 0;
+  #running: { readonly calls: readonly Pending[]; readonly ending: AbortController } | null = null;
+
+  constructor(options: LaneOptions) {
+    this.#options = options;
+  }
+
+  submit<Result>(operation: Operation<Result>): Call<Result> {
+    if (this.#pending.length - this.#head >= pendingMax) {
+      const message = `${pendingMax} calls for the queue ${this.#options.queue.name} are waiting already`;
+      throw new QuorateError('client-overloaded', message);
+    }
+    const flags = { number: this.#submitted++, withdrawal: null, isAlone: false, onlyDeletes: false };
+    const call: Pending = { ...Promise.withResolvers(), operation, ...flags };
+    if (this.#pending.push(call) === 1) void this.#drain();
+    const withdraw = (reason: Error): void => {
+      call.withdrawal = reason;
+      if (this.#running?.calls.every(({ withdrawal }) => withdrawal !== null)) this.#running.ending.abort();
+    };
+    return { result: call.promise as Promise<Result>, withdraw };
+  }
+
+  /** Resolves when all calls so far have ended. */
+  async settled(): Promise<void> {
+    await Promise.allSettled([this.#pending.at(-1)?.promise]);
+  }
+
+  async #drain(): Promise<void> {
+    // Calls that are made in reaction to the last results join the next batch.
+    for (await nextIteration(); this.#head < this.#pending.length; await nextIteration()) {
+      const calls = this.#nextCalls();
+      if (calls.length === 0) continue;
+      const submitted = this.#submitted;
+      this.#running = { calls, ending: new AbortController() };
+      const { signal } = this.#running.ending;
+      try {
+        this.#settle(await this.#commit(calls, signal));
+      } catch (error) {
+        await this.#recover(calls, error, submitted, signal);
+      }
+      this.#running = null;
+      // Removing calls one by one would move all the others each time.
+      if (this.#head * 2 > this.#pending.length && this.#head < this.#pending.length) {
+        this.#pending = this.#pending.slice(this.#head);
+        this.#head = 0;
+      }
+    }
+    this.#pending = [];
+    this.#head = 0;
+    this.#options.onIdle();
+  }
+
+  /** The first calls, up to a withdrawn one. */
+  #nextCalls(): Pending[] {
+    for (let call; (call = this.#pending[this.#head])?.withdrawal; this.#head += 1)
+      call.reject(call.withdrawal);
+    const calls: Pending[] = [];
+    let reads = 0;
+    for (const call of this.#pending.slice(this.#head, this.#head + batchOperationsMax)) {
+      reads += call.operation.reads ?? 2;
+      const mustWait = reads > batchReadsMax || call.withdrawal !== null || call.isAlone || calls[0]?.isAlone;
+      if (calls.length > 0 && mustWait === true) break;
+      calls.push(call);
+    }
+    return calls;
+  }
+
+  async #commit(calls: readonly Pending[], ending: AbortSignal): Promise<Attempt> {
+    const { client, queue, timeoutMs } = this.#options;
+    let last = null as Attempt | null;
+    const batch: Omit<Batch, 'signal'> = {
+      client,
+      queue,
+      operations: calls.map(({ operation }) => operation),
+      needsReceipt: timeoutMs === null,
+      onlyDeletes: calls[0]?.onlyDeletes === true,
+      onAttempt: (attempt) => (last = attempt),
+    };
+    try {
+      if (timeoutMs === null) return await commitBatch({ ...batch, signal: ending });
+      return await withinTime(timeoutMs, async (signal) => commitBatch({ ...batch, signal }));
+    } catch (error) {
+      if (!(error instanceof QuorateError && error.outcome === 'unknown') || last === null) throw error;
+      const { revision, draft, outcomes } = last;
+      const { receipt } = draft;
+      try {
+        if (receipt === null || batch.onlyDeletes) throw error;
+        const search = async (): Promise<boolean> =>
+          hasCommitted(client, queue, { receipt, revision }, ending);
+        if (await throughOutages(ending, search)) return last;
+      } catch {
+        // The outcome stays unknown, so the operations that were sent must not run again.
+        return { ...last, outcomes: outcomes.map(() => ({ status: 'rejected', reason: error })) };
+      }
+      throw new QuorateError('conflict', 'the commit has not taken effect', { cause: error });
+    }
+  }
+
+  #settle({ outcomes, draft }: Attempt): void {
+    for (const outcome of outcomes) {
+      const call = this.#pending[this.#head++] as Pending;
+      if (outcome.status === 'fulfilled') call.resolve(outcome.value);
+      else call.reject(outcome.reason);
+    }
+    if (draft.isEmpty) return;
+    const counts = draft.eventCounts();
+    for (const [queue, count] of counts) this.#options.onEvents(queue, count);
+    if (counts.length === 0 && draft.receipt !== null) this.#options.onEvents(this.#options.queue, 1);
+  }
+
+  /** Decides what becomes of calls whose batch had no effect. `submitted` calls existed when the batch began. */
+  async #recover(
+    calls: readonly Pending[],
+    error: unknown,
+    submitted: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (signal.aborted) return;
+    const [first] = calls as [Pending];
+    const code = error instanceof QuorateError ? error.code : null;
+    const isWorker = this.#options.timeoutMs === null;
+    const mayFreeSpace = calls.some((call) => call.operation.freesSpace === true && !call.onlyDeletes);
+    const mayHaveOneCause = code !== null && refusalsOfOne.has(code);
+    if (calls.length > 1 && (mayHaveOneCause || (code === 'database-full' && mayFreeSpace))) {
+      for (const call of calls) call.isAlone = true;
+    } else if (code === 'database-full' && mayFreeSpace) {
+      first.isAlone = first.onlyDeletes = true;
+    } else if (isWorker && isPassing(error) && !first.onlyDeletes) {
+      await pauseAfter(error, signal);
+    } else {
+      if (isWorker && !sizeRefusals.has(code ?? '')) await pauseAfter(error, signal);
+      // Calls that have waited through this whole failure would each wait as long again.
+      const isOutage = !mayHaveOneCause && code !== 'database-full';
+      const end = isOutage ? submitted : (calls.at(-1) as Pending).number + 1;
+      for (let call; (call = this.#pending[this.#head]) !== undefined && call.number < end; this.#head += 1)
+        call.reject(error);
+    }
+  }
+}
+
+const sizeRefusals: ReadonlySet<string> = new Set([
+  'request-too-large',
+  'too-many-operations',
+  'reads-too-much',
+]);
+/** One operation can cause these for a whole batch, as when its parent is in a queue that the user may not write. */
+const refusalsOfOne: ReadonlySet<string> = new Set([
+  ...sizeRefusals,
+  'permission-denied',
+  'invalid-argument',
+]);

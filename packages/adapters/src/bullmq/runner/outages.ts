@@ -1,0 +1,87 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { QuorateError, type QuorateErrorCode } from '@quorate/client';
+
+/** The pause before a worker repeats a request. The client has already retried it until its timeout. */
+const retryPauseMs = 200;
+/** A full store stays full for long, and each refused commit makes the leader look for the largest prefixes. */
+const fullPauseMs = 1_000;
+/** BullMQ repeats a claim that rejects without letting a timer fire, so a worker's calls reject only after this time. */
+const rejectionPauseMs = 1_000;
+
+/** Besides outages, these errors end without anybody changing the program. */
+const passingCodes: ReadonlySet<QuorateErrorCode> = new Set([
+  'unknown-outcome',
+  'answer-lost',
+  'session-expired',
+  'conflict',
+  'compacted',
+  'future-revision',
+  'cluster-restored',
+  'client-overloaded',
+  'too-many-sessions',
+  'too-many-watches',
+  'database-full',
+  'corrupt',
+  'deadline-exceeded',
+]);
+
+/** Whether a worker should wait until the cause of this error is over. */
+export function isPassing(error: unknown): error is QuorateError {
+  if (!(error instanceof QuorateError)) return false;
+  // An embedded member that had to stop never returns. Only the message tells this from an outage.
+  if (error.code === 'unavailable' && error.message.includes(' has stopped: ')) return false;
+  return error.isOutage || error.outcome === 'unknown' || passingCodes.has(error.code);
+}
+
+/** Resolves after `ms`, or as soon as the signal is aborted. Fake timers of a test do not affect it. */
+export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
+  try {
+    await sleep(ms, undefined, signal === undefined ? {} : { signal });
+  } catch (error) {
+    if (signal?.aborted !== true) throw error;
+  }
+}
+
+export async function pauseAfter(error: unknown, signal?: AbortSignal): Promise<void> {
+  if (!isPassing(error)) return pause(rejectionPauseMs, signal);
+  return pause(error.code === 'database-full' ? fullPauseMs : retryPauseMs, signal);
+}
+
+/** Repeats a request until it succeeds. Rejects after a pause if waiting is of no use, and at once if `signal` aborts. */
+export async function throughOutages<Result>(
+  signal: AbortSignal,
+  request: () => Promise<Result>,
+): Promise<Result> {
+  for (;;) {
+    signal.throwIfAborted();
+    try {
+      return await request();
+    } catch (error) {
+      await pauseAfter(error, signal);
+      signal.throwIfAborted();
+      if (!isPassing(error)) throw error;
+    }
+  }
+}
+
+/** Runs a producer's requests, which together may take `timeoutMs`. */
+export async function withinTime<Result>(
+  timeoutMs: number,
+  requests: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  try {
+    return await requests(signal);
+  } catch (error) {
+    if (!(signal.aborted && error instanceof QuorateError && error.code === 'cancelled')) throw error;
+    const code = error.outcome === 'unknown' ? 'unknown-outcome' : 'deadline-exceeded';
+    throw new QuorateError(code, `the cluster did not finish the call within ${timeoutMs} ms`, {
+      cause: error,
+    });
+  }
+}
+
+/** BullMQ recognizes this message. It ends a loop that is closing without reporting an error. */
+export function connectionClosed(): Error {
+  return new Error('Connection is closed.');
+}

@@ -1,0 +1,247 @@
+// The stored format of a queue. docs/internals/bullmq-layout.md describes it. Every later release must read it.
+import type { JobsOptions, ParentKeys } from 'bullmq';
+
+export const layoutVersion = 1;
+
+export const states = [
+  'active',
+  'delayed',
+  'completed',
+  'waiting',
+  'prioritized',
+  'failed',
+  'waiting-children',
+] as const;
+export type State = (typeof states)[number];
+export type FinishedState = 'completed' | 'failed';
+
+/** How far a child has got, in the view of its parent. */
+export const childKinds = ['processed', 'ignored', 'failed', 'unprocessed'] as const;
+export type ChildKind = (typeof childKinds)[number];
+
+/** The part of a job that changes while it runs. */
+export type Status = {
+  readonly state: State;
+  /** Sorts the job in the index of its state. */
+  readonly order: string;
+  readonly delay?: number | undefined;
+  readonly priority?: number | undefined;
+  readonly parent?: (Required<Pick<ParentKeys, 'id'>> & ParentKeys) | undefined;
+  readonly schedulerId?: string | undefined;
+  readonly deduplicationId?: string | undefined;
+  /** False or missing if the job has no keys for children. */
+  readonly hasChildren?: boolean | undefined;
+  /** The log has the lines with the numbers from `start` up to, but not including, `end`. */
+  readonly log?: { readonly start: number; readonly end: number } | undefined;
+  /** Only an active job has a claim. */
+  readonly claim?: { readonly token: string; readonly deadline: number } | undefined;
+  readonly attemptsStarted?: number | undefined;
+  readonly attemptsMade?: number | undefined;
+  readonly stalledCounter?: number | undefined;
+  readonly processedOn?: number | undefined;
+  readonly processedBy?: string | undefined;
+  readonly finishedOn?: number | undefined;
+  readonly progress?: unknown;
+  readonly returnvalue?: unknown;
+  readonly failedReason?: string | undefined;
+  readonly stacktrace?: readonly string[] | undefined;
+  /** The reason for which the next worker must fail the job instead of running it. */
+  readonly deferredFailure?: string | undefined;
+};
+
+/** The part of a job that is written once, unless `updateData` replaces its data. */
+export type Content = {
+  readonly name: string;
+  readonly data: unknown;
+  readonly opts: JobsOptions;
+  readonly timestamp: number;
+};
+
+/** A job gets a key for its status only at the first change, which saves one version for each job. */
+export type JobRecord = Content & { readonly initial: Status };
+
+/** `fields` belong to BullMQ, such as `paused` and `concurrency`. */
+export type Meta = { readonly layout: number; readonly fields: Readonly<Record<string, string>> };
+
+/** The last job id and the last position in an index that were handed out. */
+export type Counters = { readonly id: number; readonly position: number };
+
+export type Limiter = { readonly count: number; readonly until: number };
+
+export type Deduplication = { readonly jobId: string; readonly until?: number | undefined };
+
+/** A job that waits for the end of the active job with the same deduplication id. */
+export type Successor = Omit<Content, 'timestamp'> & { readonly id: string };
+
+export type Scheduler = {
+  readonly name: string;
+  /** The due time of the scheduler's latest job. */
+  readonly next: number;
+  readonly iterations: number;
+  readonly data: unknown;
+  readonly opts: JobsOptions;
+  readonly pattern?: string | undefined;
+  readonly tz?: string | undefined;
+  readonly every?: number | undefined;
+  readonly offset?: number | undefined;
+  readonly limit?: number | undefined;
+  readonly startDate?: number | undefined;
+  readonly endDate?: number | undefined;
+};
+
+/** The newest `length` minutes before the number `end` are kept. A minute without a key had no jobs. */
+export type Metrics = {
+  readonly count: number;
+  readonly previousCount: number;
+  readonly previousTime: number;
+  readonly end: number;
+  readonly length: number;
+};
+
+/** An event has BullMQ's fields, with its name in `event`. */
+export type QueueEvent = Readonly<Record<string, string | number>>;
+
+/** The states from which a job becomes active share a folder, so that one watch wakes a worker. */
+const queuedStates: ReadonlySet<State> = new Set(['waiting', 'prioritized', 'delayed']);
+
+/** The names of one queue's keys. Methods without an id return the prefix of all such keys. */
+export class QueueKeys {
+  /** BullMQ's qualified name, such as `bull:mail`. */
+  readonly name: string;
+  readonly root: string;
+
+  constructor(name: string) {
+    this.name = name;
+    this.root = `${escapeName(name)}/`;
+  }
+
+  get meta(): string {
+    return `${this.root}meta`;
+  }
+
+  get counters(): string {
+    return `${this.root}counters`;
+  }
+
+  get limiter(): string {
+    return `${this.root}limiter`;
+  }
+
+  get queued(): string {
+    return `${this.root}queued/`;
+  }
+
+  get events(): string {
+    return `${this.root}events/`;
+  }
+
+  get clients(): string {
+    return `${this.root}clients/`;
+  }
+
+  job(id: string): string {
+    return `${this.root}job/${escapeName(id)}`;
+  }
+
+  status(id: string): string {
+    return `${this.root}status/${escapeName(id)}`;
+  }
+
+  index(state: State): string {
+    return `${queuedStates.has(state) ? this.queued : this.root}${state}/`;
+  }
+
+  entry(id: string, { state, order }: Pick<Status, 'state' | 'order'>): string {
+    return `${this.index(state)}${order}/${escapeName(id)}`;
+  }
+
+  log(id: string, line?: number): string {
+    return `${this.root}log/${escapeName(id)}/${line === undefined ? '' : digits(line)}`;
+  }
+
+  children(id: string): string {
+    return `${this.root}children/${escapeName(id)}/`;
+  }
+
+  /** `child` is BullMQ's key of the child, such as `bull:mail:17`. */
+  child(id: string, kind: ChildKind, child = ''): string {
+    return `${this.children(id)}${kind}/${escapeName(child)}`;
+  }
+
+  deduplication(id = ''): string {
+    return `${this.root}deduplication/${escapeName(id)}`;
+  }
+
+  successor(deduplicationId = ''): string {
+    return `${this.root}successor/${escapeName(deduplicationId)}`;
+  }
+
+  scheduler(id = ''): string {
+    return `${this.root}scheduler/${escapeName(id)}`;
+  }
+
+  /** The index of the schedulers, by the due times of their latest jobs. */
+  schedule(entry?: { readonly id: string; readonly next: number }): string {
+    return `${this.root}schedule/${entry === undefined ? '' : `${digits(entry.next)}/${escapeName(entry.id)}`}`;
+  }
+
+  metrics(state?: FinishedState): string {
+    return `${this.root}metrics/${state ?? ''}`;
+  }
+
+  minute(state: FinishedState, number?: number): string {
+    return `${this.metrics(state)}/${number === undefined ? '' : digits(number)}`;
+  }
+}
+
+/** Makes text one segment of a key. Lone surrogates are escaped too, because UTF-8 would turn all into one character. */
+function escapeName(text: string): string {
+  // BullMQ passes on what JavaScript programs give it, such as a number for a job id.
+  return `${text}`.replaceAll(/[%/\p{Surrogate}]/gu, (character) => {
+    const code = character.charCodeAt(0).toString(16).toUpperCase();
+    return code.length > 2 ? `%u${code}` : `%${code}`;
+  });
+}
+
+/** The text in the last segment of a key, such as the job id of an index entry. */
+export function nameIn(key: string): string {
+  return key
+    .slice(key.lastIndexOf('/') + 1)
+    .replaceAll(/%(?:u([\dA-F]{4})|([\dA-F]{2}))/g, (_, long?: string, short?: string) =>
+      String.fromCharCode(Number.parseInt(long ?? short ?? '', 16)),
+    );
+}
+
+/** The number with which the order of an index entry begins, such as a due time. */
+export function numberIn(key: string): number {
+  const end = key.lastIndexOf('/');
+  return Number.parseInt(key.slice(key.lastIndexOf('/', end - 1) + 1, end), 10);
+}
+
+/** Writes a number so that keys sort by it. Numbers outside of the range sort first or last. */
+export function digits(number: number, width = 16): string {
+  const max = Math.min(10 ** width - 1, Number.MAX_SAFE_INTEGER);
+  return String(Math.min(Math.max(Math.floor(number) || 0, 0), max)).padStart(width, '0');
+}
+
+export function priorityDigits(priority: number): string {
+  return digits(priority, 7);
+}
+
+/** The name of the key for one commit's events. It has their number, so that trimming need not read values. */
+export function eventsName(commitId: string, count: number): string {
+  return `${commitId}-${count}`;
+}
+
+export function eventCountIn(key: string): number {
+  return Number(key.slice(key.lastIndexOf('-') + 1));
+}
+
+/** Parses a queue's `meta`. Throws if a later release has changed the queue's layout. */
+export function parseMeta(keys: QueueKeys, text: string | null): Meta {
+  const meta = text === null ? { layout: layoutVersion, fields: {} } : (JSON.parse(text) as Meta);
+  if (meta.layout === layoutVersion) return meta;
+  throw new Error(
+    `the queue ${keys.name} is stored in layout ${meta.layout}, but this release of Quorate reads only layout ${layoutVersion}: upgrade Quorate`,
+  );
+}
