@@ -11,7 +11,7 @@ import type {
 } from 'bullmq';
 import { EventStream, trimEvents } from './background/events.ts';
 import type { QueueSettings } from './connection.ts';
-import { addJob, addJobs, type Addition, toAddition } from './operations/add.ts';
+import { addJob, addJobs, type Addition, copyOf, toAddition } from './operations/add.ts';
 import * as changes from './operations/changes.ts';
 import {
   cleanStep,
@@ -26,6 +26,7 @@ import { advanceScheduler, removeScheduler, upsertScheduler } from './operations
 import * as settings from './operations/settings.ts';
 import { stateOf, unprocessedTree } from './queries.ts';
 import type { Queues } from './queues.ts';
+import { numberOf, textOf } from './store/given.ts';
 import { type FinishedState, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
 import type { Operation } from './store/queue-transaction.ts';
@@ -40,7 +41,7 @@ type FlowEntry = {
   queueName: string;
 };
 
-/** More jobs never fit into one commit. */
+/** The most jobs of one commit. Hardly more would fit, and a huge flow is refused without any work. */
 const bulkMax = 4_096;
 
 /** BullMQ's backend for one queue. `IQueueBackend` has the contracts of its methods. */
@@ -94,6 +95,10 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   async addFlow(entries: FlowEntry[]): Promise<[Error | null, string | number][]> {
+    if (entries.length > bulkMax) {
+      const message = `a flow must be one commit, whose limit is ${bulkMax} jobs, but this one has ${entries.length}`;
+      throw new QuorateError('request-too-large', message, { hint: 'Split the flow.' });
+    }
     const additions: Addition[] = entries.map(({ jobData, jobId, parentKeyOpts, prefix, queueName }) =>
       toAddition(new QueueKeys(`${prefix}:${queueName}`), jobData, jobId, parentKeyOpts.addToWaitingChildren),
     );
@@ -138,7 +143,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   async addLog(id: string, line: string, keep?: number): Promise<number> {
-    const count = await this.submit(changes.addLog(this.#job(id), `${line}`, keep || Infinity));
+    const count = await this.submit(changes.addLog(this.#job(id), textOf(line), keep || Infinity));
     if (!keep || count <= keep) return count;
     await this.clearLogs(id, keep);
     return keep;
@@ -149,11 +154,11 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   async changeDelay(id: string, delay: number): Promise<void> {
-    await this.submit(changes.changeDelay(this.#job(id), Number(delay)));
+    await this.submit(changes.changeDelay(this.#job(id), numberOf(delay)));
   }
 
   async changePriority(id: string, priority = 0, isFirst = false): Promise<void> {
-    await this.submit(changes.changePriority(this.#job(id), Number(priority), isFirst));
+    await this.submit(changes.changePriority(this.#job(id), numberOf(priority), isFirst));
   }
 
   async promote(id: string): Promise<void> {
@@ -316,11 +321,6 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     }
     return ids;
   }
-}
-
-/** Copies options as they will be stored, because the program may change them before that. */
-function copyOf(options: JobsOptions): JobsOptions {
-  return JSON.parse(JSON.stringify(options)) as JobsOptions;
 }
 
 function isTooLarge(error: unknown): boolean {

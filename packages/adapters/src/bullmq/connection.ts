@@ -144,7 +144,7 @@ export abstract class Connection extends EventEmitter {
 }
 
 /** Waits for a promise, but not so long that an outage could hang a shutdown. */
-async function briefly(promise: Promise<unknown>): Promise<void> {
+export async function briefly(promise: Promise<unknown>): Promise<void> {
   const done = new AbortController();
   try {
     await Promise.race([promise, pause(shutdownWaitMs, done.signal)]);

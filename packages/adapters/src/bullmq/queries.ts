@@ -2,6 +2,7 @@
 import type { DependenciesOpts, IQueueBackend, JobJson } from 'bullmq';
 import { isLocked, toJobJson } from './operations/job-table.ts';
 import type { ChildRecord } from './operations/parents.ts';
+import { numberOf } from './store/given.ts';
 import {
   type ChildKind,
   childKinds,
@@ -55,7 +56,7 @@ export async function countByPriority(reader: QueueReader, priorities: readonly 
   const { keys } = reader;
   const revision = await reader.revision();
   const prefixOf = (priority: number): string =>
-    Number(priority) === 0 ? keys.index('waiting') : keys.index('prioritized') + priorityDigits(priority);
+    numberOf(priority) === 0 ? keys.index('waiting') : keys.index('prioritized') + priorityDigits(priority);
   return Promise.all(
     priorities.map(async (priority) => reader.count({ prefix: prefixOf(priority) }, revision)),
   );
@@ -171,13 +172,8 @@ export async function* unprocessedTree(
 }
 
 /** A scheduler as BullMQ wants it, with text for values. */
-export function schedulerFields({
-  next: _,
-  iterations,
-  data,
-  opts,
-  ...rules
-}: Scheduler): Record<string, string> {
+export function schedulerFields(scheduler: Scheduler): Record<string, string> {
+  const { next: _, iterations, data, opts, ...rules } = scheduler;
   const template = { data: JSON.stringify(data), opts: JSON.stringify(opts) };
   const fields = [
     ...Object.entries({ ...rules, ic: iterations }),

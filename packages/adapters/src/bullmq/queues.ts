@@ -74,7 +74,8 @@ export class Queues {
 
   /** Resolves when the queue's running cleanups have ended. */
   async cleanedUp(queue: QueueKeys): Promise<void> {
-    await Promise.all(this.#cleanups.get(queue.name)?.values() ?? []);
+    const running = this.#cleanups.get(queue.name);
+    if (running !== undefined) await Promise.all(running.values());
   }
 
   #cleanUp(queue: QueueKeys, kind: string, work: () => Promise<void>): void {

@@ -9,7 +9,7 @@ import type {
 } from 'bullmq';
 import { StalledCheck } from './background/stalled-check.ts';
 import { waitForJob, type WakeUp } from './background/wait-for-job.ts';
-import { shutdownWaitMs } from './connection.ts';
+import { briefly, shutdownWaitMs } from './connection.ts';
 import { updateProgress } from './operations/changes.ts';
 import { type Claimant, claimJob, type Next } from './operations/claim.ts';
 import {
@@ -30,14 +30,17 @@ import { checkSize, cutFailure, cutStacktrace } from './store/limits.ts';
 
 /** A claim promotes due jobs for so many commits, about as many as Redis does, before it takes the best one so far. */
 const promotionStepsMax = 64;
+/** A renewal that has waited through an outage is repeated, but a store that is always slow must not hold a worker for ever. */
+const lateRenewalsMax = 3;
 
 type Keep = boolean | number | KeepJobs | undefined;
-type Moved = { result: void | Next; finishedOn: number };
+type Moved = { result: Next | []; finishedOn: number };
 type FailureFields = { readonly failedReason?: unknown; readonly stacktrace?: string };
 
 /** The methods of BullMQ's backend that claim, hold and finish jobs. `IQueueBackend` has their contracts. */
 export abstract class WorkingBackend extends ReadingBackend {
   #blocking = newBlocking();
+  #started: Promise<void> | null = null;
   #stalledCheck: StalledCheck | null = null;
 
   override async close(force = false): Promise<void> {
@@ -64,8 +67,12 @@ export abstract class WorkingBackend extends ReadingBackend {
 
   async moveToActive(token: string, name?: string): Promise<Next> {
     const { signal } = this.#blocking;
+    // As with Redis, a worker appears in `getWorkers` before it takes its first job.
+    await (this.#started ??= briefly(this.waitUntilReady()));
     for (let step = 1; ; step += 1) {
-      const next = await this.#claim(this.#claimant(token, name), step >= promotionStepsMax, signal);
+      const startMs = performance.now();
+      const claimed = await this.#claim(this.#claimant(token, name), step >= promotionStepsMax, signal);
+      const next = await this.#confirm(claimed, token, startMs);
       if (next !== null || signal.aborted) return next ?? [null, 0, 0, 0];
     }
   }
@@ -104,7 +111,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     delay: number,
     token = '0',
     options: MoveToDelayedOpts = {},
-  ): Promise<void | Next> {
+  ): Promise<Next | []> {
     const changes = failureOf(options.fieldsToUpdate);
     const next = this.#nextClaimant(token, options.fetchNext);
     const delaying = delayJob(
@@ -112,7 +119,8 @@ export abstract class WorkingBackend extends ReadingBackend {
       { from, delay },
       { changes, countsAttempt: !options.skipAttempt, next },
     );
-    return (await this.submit(delaying)) ?? this.#noNext();
+    const startMs = performance.now();
+    return (await this.#confirm(await this.submit(delaying), token, startMs)) ?? [];
   }
 
   async retryJob(id: string, isFirst: boolean, token = '0', options: RetryJobOpts = {}): Promise<void> {
@@ -132,7 +140,12 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   async extendLock(id: string, token: string, durationMs: number): Promise<number> {
-    return Number(await this.submit(renewClaim(this.#held(id, token), durationMs)));
+    for (let renewals = 1; ; renewals += 1) {
+      const startMs = performance.now();
+      // If only a repeated renewal fails, the job's own completion has usually come in between.
+      if (!(await this.submit(renewClaim(this.#held(id, token), durationMs)))) return renewals === 1 ? 0 : 1;
+      if (renewals === lateRenewalsMax || !isLate(startMs, durationMs)) return 1;
+    }
   }
 
   async extendLocks(ids: string[], tokens: string[], durationMs: number): Promise<string[]> {
@@ -148,13 +161,13 @@ export abstract class WorkingBackend extends ReadingBackend {
 
   async moveStalledJobsToWait(): Promise<string[]> {
     const { queues, queue } = this;
-    const { stalledInterval = 30_000, lockDuration = 30_000, maxStalledCount = 1 } = this.settings;
+    const { stalledInterval = 30_000, maxStalledCount = 1 } = this.settings;
     this.#stalledCheck ??= new StalledCheck(
       {
         read: async (query) => queues.read(queue, query),
         submit: async (operation) => queues.submit(queue, 'producer', operation).result,
       },
-      { stalledInterval, lockDuration, maxStalledCount },
+      { stalledInterval, maxStalledCount },
     );
     return this.#stalledCheck.run(this.ended);
   }
@@ -196,6 +209,7 @@ export abstract class WorkingBackend extends ReadingBackend {
   ): Promise<Moved> {
     const retention =
       typeof keep === 'object' ? { ...keep } : { count: typeof keep === 'number' ? keep : keep ? 0 : -1 };
+    const startMs = performance.now();
     const { next, finishedOn, hasExcess } = await this.submit(
       finishJob({
         ...this.#held(job.id ?? '', token),
@@ -207,12 +221,17 @@ export abstract class WorkingBackend extends ReadingBackend {
       }),
     );
     if (hasExcess) this.queues.finishRetention(this.queue, outcome.state, retention, this.ended);
-    return { result: next ?? this.#noNext(), finishedOn };
+    return { result: (await this.#confirm(next, token, startMs)) ?? [], finishedOn };
   }
 
-  /** After any list, BullMQ takes the queue for drained until its next claim. It then waits for a job, and is woken at once if there is one. */
-  #noNext(): Next {
-    return [] as unknown as Next;
+  /**
+   * A claim whose answer has waited through an outage has an old deadline, and BullMQ would renew it only some seconds later.
+   * So this renews it at once. Resolves to null if the job has been lost meanwhile.
+   */
+  async #confirm(next: Next | null, token: string, startMs: number): Promise<Next | null> {
+    const { lockDuration } = this.#claimant(token);
+    if (!next?.[0] || token === '0' || !isLate(startMs, lockDuration)) return next;
+    return (await this.extendLock(next[0].id, token, lockDuration)) === 1 ? next : null;
   }
 
   #held(id: string, token: string): Held {
@@ -243,4 +262,9 @@ function failureOf({ failedReason, stacktrace }: FailureFields = {}): Partial<St
     ...(failedReason !== undefined && { failedReason: cutFailure(String(failedReason)) }),
     ...(stacktrace !== undefined && { stacktrace: cutStacktrace(JSON.parse(stacktrace) ?? []) }),
   };
+}
+
+/** Whether a call that began at `startMs` has used up half of a claim's time. With a short claim, BullMQ renews soon enough. */
+function isLate(startMs: number, lockDuration: number): boolean {
+  return performance.now() - startMs > Math.max(lockDuration / 2, 1_000);
 }

@@ -7,6 +7,7 @@ import type { Operation } from '../store/queue-transaction.ts';
 
 /** After an outage, living workers get this long to reconnect and renew their claims. */
 const graceMaxMs = 5_000;
+const graceMinMs = 1_000;
 const probeIntervalMs = 100;
 /** A request that takes longer counts as an outage, because renewals may have waited as long. */
 const answerMaxMs = 1_000;
@@ -19,7 +20,6 @@ export type StalledCheckAccess = {
 
 export type StalledCheckOptions = {
   readonly stalledInterval: number;
-  readonly lockDuration: number;
   readonly maxStalledCount: number;
 };
 
@@ -32,6 +32,8 @@ export class StalledCheck {
   readonly #options: StalledCheckOptions;
   /** The last time at which a request was slow or has failed, by `performance.now()`. */
   #outageMs = -Infinity;
+  /** Before its first look, the check cannot know whether an outage has just ended. */
+  #hasLooked = false;
 
   constructor(access: StalledCheckAccess, options: StalledCheckOptions) {
     this.#access = access;
@@ -55,18 +57,18 @@ export class StalledCheck {
 
   /** Resolves to null if an outage has come between the looks. */
   async #lookTwice(signal: AbortSignal): Promise<string[] | null> {
-    const { stalledInterval, lockDuration, maxStalledCount } = this.#options;
+    const { stalledInterval, maxStalledCount } = this.#options;
     const { keys, suspects } = await this.#timed(
       this.#access.read(async (reader) => ({ keys: reader.keys, suspects: await overdue(reader) })),
     );
+    const mayFollowOutage = !this.#hasLooked;
+    this.#hasLooked = true;
     if (suspects.length === 0) return [];
     await this.#timed(this.#access.submit(proveWritable(keys)));
     const startMs = performance.now();
     // A worker that checks more often than the grace period lasts cannot miss an outage, so it need not wait as long.
-    const graceMs =
-      startMs - this.#outageMs < graceMaxMs
-        ? graceMaxMs
-        : Math.min(graceMaxMs, Math.max(stalledInterval, lockDuration));
+    const usualMs = Math.min(Math.max(stalledInterval, graceMinMs), graceMaxMs);
+    const graceMs = mayFollowOutage || startMs - this.#outageMs < graceMaxMs ? graceMaxMs : usualMs;
     while (performance.now() - startMs < graceMs) {
       await this.#timed(
         pause(probeIntervalMs, signal).then(async () =>

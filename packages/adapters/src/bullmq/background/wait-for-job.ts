@@ -55,13 +55,9 @@ export async function waitForJob(
     return await Promise.race([
       pause(waitMs, ending.signal).then(() => null),
       firstChange({ key: keys.meta }),
-      ...(isPaused
-        ? []
-        : [
-            isMaxed
-              ? firstChange({ prefix: keys.index('active') }, 'deletions')
-              : firstChange({ prefix: keys.queued }, 'puts'),
-          ]),
+      // A claim promotes due jobs even if it cannot take one.
+      firstChange({ prefix: isPaused || isMaxed ? keys.index('delayed') : keys.queued }, 'puts'),
+      ...(isMaxed ? [firstChange({ prefix: keys.index('active') }, 'deletions')] : []),
     ]);
   } catch (error) {
     if (ending.signal.aborted) return null;

@@ -1,5 +1,6 @@
-import type { JobJson } from 'bullmq';
-import type { QueueKeys, Status } from '../store/layout.ts';
+import type { JobJson, JobsOptions } from 'bullmq';
+import { textOf } from '../store/given.ts';
+import { QueueKeys, type Status } from '../store/layout.ts';
 import type { Operation, QueueTransaction } from '../store/queue-transaction.ts';
 import { deduplicate } from './deduplication.ts';
 import { enqueue, type NewJob } from './enqueue.ts';
@@ -10,7 +11,11 @@ import { Refusal } from './refusals.ts';
 /** Without `id`, the job gets the queue's next number. */
 export type Addition = Omit<NewJob, 'id'> & { readonly queue: QueueKeys; readonly id: string | undefined };
 
-/** Copies what BullMQ has given, because the program may change its options before the job is stored. */
+/** Copies options, because the program may change them before they are stored. As with Redis, a null is left out. */
+export function copyOf(options: JobsOptions): JobsOptions {
+  return JSON.parse(JSON.stringify(options, (_, value: unknown) => value ?? undefined)) as JobsOptions;
+}
+
 export function toAddition(
   queue: QueueKeys,
   job: JobJson,
@@ -20,10 +25,10 @@ export function toAddition(
   const parent = job.parent && { ...job.parent, id: `${job.parent.id}` };
   return {
     queue,
-    id: id ? `${id}` : undefined,
+    id: id ? textOf(id) : undefined,
     name: job.name,
     data: JSON.parse(job.data || '{}'),
-    opts: JSON.parse(JSON.stringify(job.opts)),
+    opts: copyOf(job.opts),
     timestamp: job.timestamp,
     relations: { parent, schedulerId: job.repeatJobKey, deduplicationId: job.deduplicationId },
     waitsForChildren,
@@ -87,6 +92,17 @@ async function prefetch(tx: QueueTransaction, additions: readonly Addition[]): P
     if (relations?.deduplicationId !== undefined) keys.add(queue.deduplication(relations.deduplicationId));
   }
   await Promise.allSettled(Array.from(keys, async (key) => tx.peek(key)));
+  // What `adopt` reads of a child that exists already.
+  const adopting = (additions.length > 1 ? additions : []).map(async ({ queue, id, relations }) => {
+    const link = relations?.parent;
+    if (id === undefined || link === undefined || (await tx.peek(queue.job(id))) === null) return;
+    const parentKeys = new QueueKeys(link.queueKey);
+    const asChild = (['processed', 'unprocessed'] as const).map((kind) =>
+      parentKeys.child(link.id, kind, `${queue.name}:${id}`),
+    );
+    await Promise.allSettled([queue.status(id), ...asChild].map(async (key) => tx.peek(key)));
+  });
+  await Promise.allSettled(adopting);
 }
 
 async function add(queue: JobTable, addition: Addition, parents: Parents): Promise<string> {

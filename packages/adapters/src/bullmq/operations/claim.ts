@@ -1,4 +1,5 @@
 import type { JobJson, RateLimiterOptions } from 'bullmq';
+import { numberOf } from '../store/given.ts';
 import { digits, type Limiter, type Meta, nameIn, numberIn, type QueueKeys } from '../store/layout.ts';
 import { getJson, type NextRank, type Operation } from '../store/queue-transaction.ts';
 import { promote } from './enqueue.ts';
@@ -93,7 +94,7 @@ function activate(job: Job, { token, name, lockDuration }: Claimant): Job {
     state: 'active',
     order: `${digits(now)}-${digits(claims, 6)}`,
     // BullMQ's token 0 asks for no lock.
-    claim: token === '0' ? undefined : { token, deadline: now + Number(lockDuration) },
+    claim: token === '0' ? undefined : { token, deadline: now + numberOf(lockDuration) },
     processedOn: now,
     processedBy: name || status.processedBy,
     attemptsStarted: (status.attemptsStarted ?? 0) + 1,

@@ -1,4 +1,5 @@
 import type { DeduplicationOptions } from 'bullmq';
+import { numberOf } from '../store/given.ts';
 import type { Deduplication, Successor } from '../store/layout.ts';
 import { checkSize } from '../store/limits.ts';
 import { fromJson, getJson } from '../store/queue-transaction.ts';
@@ -32,7 +33,7 @@ function assign(
 ): void {
   setHolder(queue, id, {
     jobId,
-    until: ttl > 0 && !keepLastIfActive ? queue.tx.now + Number(ttl) : undefined,
+    until: ttl > 0 && !keepLastIfActive ? queue.tx.now + numberOf(ttl) : undefined,
   });
 }
 

@@ -1,4 +1,5 @@
 // The ways in which a worker lets go of an active job.
+import { numberOf } from '../store/given.ts';
 import { digits, type FinishedState, type Limiter, type QueueKeys, type Status } from '../store/layout.ts';
 import { getJson, type Operation } from '../store/queue-transaction.ts';
 import { claim, type Claimant, type Next, prefetchClaim, promoteDue } from './claim.ts';
@@ -198,7 +199,7 @@ export function renewClaim({ queue, id, token }: Held, durationMs: number): Oper
     run: async (tx) => {
       const job = await new JobTable(tx, queue).load(id);
       if (job?.status.claim === undefined || job.status.claim.token !== token) return false;
-      job.queue.update(job, { claim: { token, deadline: tx.now + Number(durationMs) } });
+      job.queue.update(job, { claim: { token, deadline: tx.now + numberOf(durationMs) } });
       return true;
     },
   };

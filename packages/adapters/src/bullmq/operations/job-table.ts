@@ -121,7 +121,7 @@ export class JobTable {
 
   insert(id: string, content: Content, status: Status): Job {
     const record = JSON.stringify({ ...content, initial: status } satisfies JobRecord);
-    checkSize('id', `${id}`);
+    checkSize('id', id);
     checkSize('name, data and options', record);
     this.tx.create(this.keys.job(id), record);
     this.tx.assumeMissing(this.keys.status(id));

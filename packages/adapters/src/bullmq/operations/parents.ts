@@ -1,4 +1,4 @@
-import { type ChildKind, nameIn } from '../store/layout.ts';
+import type { ChildKind } from '../store/layout.ts';
 import { releaseAtRemoval } from './deduplication.ts';
 import { moveToDelayed, moveToReady } from './enqueue.ts';
 import { type Job, type JobTable, keyOf } from './job-table.ts';
@@ -37,7 +37,7 @@ export async function takeChild(parent: Job, kind: ChildKind, child: Job): Promi
 /** Loads the child that a key of its parent names. Null if the child has been removed. */
 export async function loadChild(parent: Job, key: string): Promise<Job | null> {
   const text = await parent.queue.tx.get(key);
-  if (text === null) throw new Error(`the job ${keyOf(parent)} has no child ${nameIn(key)}`);
+  if (text === null) return null;
   const { queue, id } = JSON.parse(text) as ChildRecord;
   return (await parent.queue.other(queue)).load(id);
 }

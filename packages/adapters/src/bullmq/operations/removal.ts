@@ -9,6 +9,8 @@ import { isLatestScheduled } from './schedulers.ts';
 
 /** The most jobs that one step looks at. */
 const stepJobs = 30;
+/** The children of one parent that are loaded at once. Each takes three reads. */
+const treeJobs = 8;
 
 /** Where a sweep is. It visits the entries from the key `from` on, and ends after `left` jobs. */
 export type Sweep = { readonly state: State; readonly from?: string | undefined; readonly left: number };
@@ -135,12 +137,15 @@ async function removeTree(root: Job, ancestors: Set<string>): Promise<boolean> {
   const { queue, id } = root;
   ancestors.add(keyOf(root));
   for (const kind of root.status.hasChildren ? childKinds : []) {
-    for (let key; (key = (await queue.tx.first(queue.keys.child(id, kind), 1))[0]) !== undefined; ) {
-      if (!queue.tx.hasRoom) return false;
-      const child = await loadChild(root, key);
-      if (child !== null && !ancestors.has(keyOf(child)) && !(await removeTree(child, ancestors)))
-        return false;
-      queue.tx.delete(key);
+    for (let keys; (keys = await queue.tx.first(queue.keys.child(id, kind), treeJobs)).length > 0; ) {
+      await Promise.allSettled(keys.map(async (key) => loadChild(root, key)));
+      for (const key of keys) {
+        if (!queue.tx.hasRoom) return false;
+        const child = await loadChild(root, key);
+        if (child !== null && !ancestors.has(keyOf(child)) && !(await removeTree(child, ancestors)))
+          return false;
+        queue.tx.delete(key);
+      }
     }
   }
   // The removal of its last child may have moved the job.

@@ -1,4 +1,5 @@
 import type { JobsOptions, RepeatableOptions } from 'bullmq';
+import { numberOf } from '../store/given.ts';
 import type { QueueKeys, Scheduler } from '../store/layout.ts';
 import { getJson, type Operation } from '../store/queue-transaction.ts';
 import { enqueue } from './enqueue.ts';
@@ -51,10 +52,17 @@ function firstOfInterval(now: number, every: number, offset: number, startDate: 
   return offset > 0 ? Math.floor(nextAligned(now, every, offset)) : now;
 }
 
+/** As with Redis, a waiting job stays while its queue is paused. */
+async function isReplaceable({ queue, status: { state } }: Job): Promise<boolean> {
+  if (state === 'waiting') return (await queue.meta()).fields['paused'] === undefined;
+  return state === 'delayed' || state === 'prioritized';
+}
+
 /** Creates or changes a scheduler, and replaces its next job. Resolves to that job's id and delay. */
 export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[string, number]> {
   const { id, rules, template, jobOptions } = upsert;
-  const { name, pattern, tz, every, limit, startDate, endDate } = rules;
+  const { name, pattern, tz, limit, startDate, endDate } = rules;
+  const every = rules.every && numberOf(rules.every);
   return {
     reads: 6,
     prefetch: async (tx) => Promise.allSettled([tx.get(keys.scheduler(id)), tx.get(keys.counters)]),
@@ -62,8 +70,7 @@ export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[str
       const queue = new JobTable(tx, keys);
       const before = await schedulerOf(queue, id);
       const pending = before && (await queue.load(jobIdOf(id, before.next)));
-      const isReplaced =
-        pending !== null && ['delayed', 'prioritized', 'waiting'].includes(pending.status.state);
+      const isReplaced = pending !== null && (await isReplaceable(pending));
       if (isReplaced) await purge(pending);
       let next = upsert.nextOfPattern;
       let offset = rules.offset ?? jobOptions.repeat?.offset ?? 0;
@@ -72,6 +79,9 @@ export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[str
         else next = isReplaced ? before.next : nextOfInterval(before.next, tx.now, every, offset);
         offset = Math.floor(offset || next % every);
       }
+      // If the scheduler's earlier job was promoted, its id is that of the next job again. With Redis, the new job wins.
+      const taken = isReplaced && !every ? await queue.load(jobIdOf(id, next)) : null;
+      if (taken !== null) await purge(taken);
       for (let slots = 0; (await queue.content(jobIdOf(id, next))) !== null; slots += 1) {
         if (!every) throw new Refusal('scheduledIdTaken', { command: 'addJobScheduler' });
         if (slots === slotsMax) throw new Refusal('scheduledSlotsTaken', { command: 'addJobScheduler' });
@@ -99,7 +109,7 @@ export function advanceScheduler(
       if (before === null || producerId !== jobIdOf(id, before.next)) return null;
       const every = before.every ?? jobOptions.repeat?.every;
       const offset = before.offset ?? jobOptions.repeat?.offset ?? 0;
-      const next = every ? nextOfInterval(before.next, tx.now, Number(every), offset) : nextOfPattern;
+      const next = every ? nextOfInterval(before.next, tx.now, every, offset) : nextOfPattern;
       if ((await queue.content(jobIdOf(id, next))) !== null) {
         queue.emit('duplicated', { jobId: jobIdOf(id, next) });
         return null;

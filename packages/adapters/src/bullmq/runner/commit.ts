@@ -3,6 +3,7 @@ import {
   operation,
   type QuorateClient,
   QuorateError,
+  transactionOperationsMax,
 } from '@quorate/client';
 import { parseMeta, type QueueKeys } from '../store/layout.ts';
 import { commitMaxBytes } from '../store/limits.ts';
@@ -46,6 +47,8 @@ class Overflow extends Error {
 
 /** Commits as many of the operations as fit, and at least one. Rejects with the client's error. */
 export async function commitBatch(batch: Batch): Promise<Attempt> {
+  // A lane gives such an operation a batch of its own.
+  if ((batch.operations[0]?.reads ?? 0) > transactionOperationsMax) return commitLarge(batch);
   try {
     return await batch.client.transact(
       async (tx) => {

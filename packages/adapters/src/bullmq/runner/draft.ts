@@ -1,11 +1,10 @@
 import { randomBytes } from 'node:crypto';
+import { transactionOperationsMax } from '@quorate/client';
 import { eventsName, type QueueEvent, type QueueKeys } from '../store/layout.ts';
 import { commitMaxBytes } from '../store/limits.ts';
 import type { QueueTransaction } from '../store/queue-transaction.ts';
 import type { Snapshot } from './snapshots.ts';
 
-/** The limit of `transact` for reads, and for writes. */
-const transactMax = 128;
 /** One more job of an operation without a bound must fit into what is left beyond this. */
 const stepMax = 96;
 /** What a write adds to a request besides its key and value. */
@@ -75,13 +74,14 @@ export class Draft implements QueueTransaction {
 
   /** Whether `transact` takes these writes. One write is left for the receipt. */
   get fitsWrites(): boolean {
-    const isSmall = this.#writes.size + this.#events.size < transactMax && this.#bytes <= commitMaxBytes;
+    const isSmall =
+      this.#writes.size + this.#events.size < transactionOperationsMax && this.#bytes <= commitMaxBytes;
     return isSmall && this.deletedPrefixes.length === 0;
   }
 
   /** Whether `transact` can check these reads. */
   get fitsReads(): boolean {
-    return this.#options.snapshot.comparisons <= transactMax;
+    return this.#options.snapshot.comparisons <= transactionOperationsMax;
   }
 
   /** The key by which the commit can be found after an unknown outcome. */

@@ -1,4 +1,4 @@
-import { setImmediate as nextIteration } from 'node:timers/promises';
+import { setImmediate as immediate, setTimeout as sleep } from 'node:timers/promises';
 import { type QuorateClient, QuorateError } from '@quorate/client';
 import type { QueueKeys } from '../store/layout.ts';
 import type { Operation } from '../store/queue-transaction.ts';
@@ -195,3 +195,8 @@ const refusalsOfOne: ReadonlySet<string> = new Set([
   'permission-denied',
   'invalid-argument',
 ]);
+
+/** The test cluster does not simulate `setImmediate`, so much simulated time could pass before it fires. */
+async function nextIteration(): Promise<void> {
+  await Promise.race([immediate(), sleep(1)]);
+}

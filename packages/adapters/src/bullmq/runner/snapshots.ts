@@ -66,6 +66,8 @@ export class RevisionSnapshot implements Snapshot {
   /** The `modRevision` of each checked key, or 0 for a missing one. */
   readonly #checked = new Map<string, number>();
   readonly #ranges: RangeRead[] = [];
+  /** The keys that the next request will read. */
+  #wanted: { readonly keys: string[]; readonly entries: Promise<(KeyValue | null)[]> } | null = null;
 
   constructor(client: QuorateClient, revision: number, signal: AbortSignal) {
     this.#client = client;
@@ -78,7 +80,7 @@ export class RevisionSnapshot implements Snapshot {
   }
 
   async get(key: string, isChecked: boolean): Promise<string | null> {
-    const read = this.#entries.get(key) ?? this.#client.get(key, this.#options);
+    const read = this.#entries.get(key) ?? this.#fetch(key);
     this.#entries.set(key, read);
     const entry = await read;
     if (isChecked) this.#checked.set(key, entry?.modRevision ?? 0);
@@ -106,6 +108,20 @@ export class RevisionSnapshot implements Snapshot {
         ...keys.map((key) => compare(key, 'version', '>', 0)),
       ]),
     ];
+  }
+
+  /** Keys that are asked for together share requests. One request for each would crowd out the client's other calls. */
+  async #fetch(key: string): Promise<KeyValue | null> {
+    const keys: string[] = [];
+    const wanted = (this.#wanted ??= {
+      keys,
+      entries: Promise.resolve().then(async () => {
+        this.#wanted = null;
+        return this.#client.getMany(keys, { ...this.#options, chunked: true });
+      }),
+    });
+    const index = wanted.keys.push(key) - 1;
+    return (await wanted.entries)[index] ?? null;
   }
 }
 

@@ -1,5 +1,6 @@
 // The stored format of a queue. docs/internals/bullmq-layout.md describes it. Every later release must read it.
 import type { JobsOptions, ParentKeys } from 'bullmq';
+import { textOf } from './given.ts';
 
 export const layoutVersion = 1;
 
@@ -196,8 +197,7 @@ export class QueueKeys {
 
 /** Makes text one segment of a key. Lone surrogates are escaped too, because UTF-8 would turn all into one character. */
 function escapeName(text: string): string {
-  // BullMQ passes on what JavaScript programs give it, such as a number for a job id.
-  return `${text}`.replaceAll(/[%/\p{Surrogate}]/gu, (character) => {
+  return textOf(text).replaceAll(/[%/\p{Surrogate}]/gu, (character) => {
     const code = character.charCodeAt(0).toString(16).toUpperCase();
     return code.length > 2 ? `%u${code}` : `%${code}`;
   });

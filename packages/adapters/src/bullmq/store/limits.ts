@@ -1,4 +1,5 @@
 import { QuorateError } from '@quorate/client';
+import { textOf } from './given.ts';
 
 /** A member's default limit for one write is 1.5 MiB. The rest is left for the request's own fields and a key prefix. */
 export const commitMaxBytes = 1_400 * 1024;
@@ -33,6 +34,6 @@ export function cutFailure(text: string): string {
 /** Keeps the newest traces that fit. */
 export function cutStacktrace(traces: readonly string[]): string[] {
   let length = 0;
-  const cut = traces.map((trace) => cutFailure(String(trace)));
+  const cut = traces.map((trace) => cutFailure(textOf(trace)));
   return cut.slice(cut.findLastIndex((trace) => (length += trace.length) > stacktraceMaxLength) + 1);
 }

@@ -1,4 +1,5 @@
 import type { KeyRange, KeyValue, QuorateClient, RangeOptions } from '@quorate/client';
+import { numberOf } from './given.ts';
 import { type JobRecord, type Meta, parseMeta, type QueueKeys, type Status } from './layout.ts';
 import { fromJson } from './queue-transaction.ts';
 
@@ -88,7 +89,7 @@ export class QueueReader {
 
 /** The first position, and the one after the last. */
 export function boundsOf({ start, end }: Pick<Ranks, 'start' | 'end'>, count: number): [number, number] {
-  const [first, last] = [Number(start), Number(end)].map((rank) => (rank < 0 ? count + rank : rank)) as [
+  const [first, last] = [numberOf(start), numberOf(end)].map((rank) => (rank < 0 ? count + rank : rank)) as [
     number,
     number,
   ];
