@@ -44,6 +44,22 @@ await whole.openMember({ dataDir: '' }).catch((error) => console.log(error insta
 await whole.openMember({ dataDir: 'embedded' }).catch((error) => console.log(error instanceof ServerError));
 `;
 
+/** Runs a job, with BullMQ's types. `imports` binds `bullmq`, `quorate` and `adapter`. */
+const queueProgram = (imports: string): string => `${imports}
+void quorate.openMember({ dataDir: 'queues' }).then(async (member) => {
+  const factory = adapter.quorateBackend({ client: member.client, timeoutMs: 120_000 });
+  bullmq.setDefaultBackendFactory(factory);
+  const { Queue, Worker } = bullmq.withBackend(factory);
+  const queue = new Queue<{ to: string }>('mail', { connection: {} });
+  const worker = new Worker<{ to: string }>('mail', null, { connection: {} });
+  await queue.add('welcome', { to: 'ada' });
+  console.log((await worker.getNextJob('token'))?.data.to);
+  await Promise.all([queue.close(), worker.close()]);
+  await member.close();
+});
+`;
+const queueModules = Object.entries({ bullmq: 'bullmq', quorate: 'quorate', adapter: 'quorate/bullmq' });
+
 const clusterTest = `import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KeyValue } from '@quorate/client';
@@ -75,7 +91,7 @@ const strictProject = {
 /** The types of the frameworks that the adapters serve have errors of their own. */
 const lenientProject = {
   compilerOptions: { ...strictProject.compilerOptions, skipLibCheck: true },
-  files: ['adapters.mts', 'program.mts'],
+  files: ['adapters.mts', 'program.mts', 'queue.mts'],
 };
 
 type Manifest = {
@@ -103,7 +119,7 @@ function publicExports({ exports }: Manifest): string[] {
 }
 
 const isAdapter = (name: string): boolean =>
-  /\/(?:express-[a-z-]+|keyv|node-cron|opentelemetry|socket\.io|unstorage)$/.test(name);
+  /\/(?:bullmq|express-[a-z-]+|keyv|node-cron|opentelemetry|socket\.io|unstorage)$/.test(name);
 
 /** A program that imports all adapters, or all else that is published. */
 function importEverything(packages: Iterable<Manifest>, adapters: boolean): string {
@@ -173,6 +189,13 @@ test('built packages work together in a project that installs them', async () =>
   for (const file of ['imports.mts', 'adapters.mts']) {
     assert.equal((await run(project, process.execPath, [file])).stdout, 'true\n');
   }
+  for (const [file, line] of [
+    ['queue.mts', (name: string, from: string) => `import * as ${name} from '${from}';`],
+    ['queue.cts', (name: string, from: string) => `const ${name} = require('${from}');`],
+  ] as const) {
+    await writeFile(join(project, file), queueProgram(queueModules.map((each) => line(...each)).join('\n')));
+    assert.equal((await run(project, process.execPath, [file])).stdout, 'ada\n', file);
+  }
   await writeFile(join(project, 'cluster.test.mts'), clusterTest);
   await run(project, process.execPath, ['--test', 'cluster.test.mts']);
   for (const checked of [strictProject, lenientProject]) {
@@ -233,7 +256,12 @@ test('the CycloneDX files name the libraries that the bundles contain', async ()
 });
 
 test('npm installs beside any version of a peer, and an adapter refuses one that is too old', async () => {
-  const old = { 'express-rate-limit': '5.5.1', 'node-cron': '4.0.0-beta.1', 'socket.io-adapter': '2.5.2' };
+  const old = {
+    bullmq: '5.58.0',
+    'express-rate-limit': '5.5.1',
+    'node-cron': '4.0.0-beta.1',
+    'socket.io-adapter': '2.5.2',
+  };
   const peers = new Set([...packages.values()].flatMap((each) => Object.keys(each.peerDependencies ?? {})));
   const versions = { ...Object.fromEntries([...peers].map((name) => [name, '0.0.1-alpha.0'])), ...old };
   const standIns: string[] = [];
@@ -259,10 +287,14 @@ test('npm installs beside any version of a peer, and an adapter refuses one that
         .then((entry) => new (Object.values(entry)[0])({ client }))
         .catch(({ message }) => console.log(message));
     }
+    await import(process.argv[2] + '/bullmq')
+      .then(({ quorateBackend }) => quorateBackend({ client }))
+      .catch(({ message }) => console.log(message));
     await client.close();`;
   await writeFile(join(project, 'uses.mjs'), uses);
   for (const name of ['quorate', '@quorate/adapters']) {
     const { stdout } = await run(project, process.execPath, ['uses.mjs', name]);
+    assert.match(stdout, /needs bullmq 6\.0\.0 or newer, but 5\.58\.0 is installed/);
     assert.match(stdout, /needs express-rate-limit 6\.0\.0 or newer, but 5\.5\.1 is installed/);
     assert.match(stdout, /needs node-cron 4\.4\.1 or newer, but 4\.0\.0-beta\.1 is installed/);
     assert.match(stdout, /needs socket\.io-adapter 2\.5\.4 or newer/);
