@@ -38,6 +38,7 @@ const sections: readonly Section[] = [
       'docs/guides/leader-election.md',
       'docs/guides/service-discovery.md',
       'docs/guides/jobs.md',
+      'docs/guides/bullmq.md',
       'docs/guides/namespaces.md',
       'packages/adapters/README.md',
       'docs/guides/recipes.md',
@@ -119,6 +120,7 @@ const sections: readonly Section[] = [
       'docs/api/quorate/classes/QuorateClient.md',
       ...[
         'testing',
+        'bullmq',
         'keyv',
         'unstorage',
         'express-session',
@@ -143,6 +145,7 @@ const sections: readonly Section[] = [
       'docs/internals/outcomes.md',
       'docs/internals/nilext.md',
       'docs/internals/jobs.md',
+      'docs/internals/bullmq-layout.md',
       'packages/raft/DESIGN.md',
       'packages/replica/DESIGN.md',
       'packages/kv/DESIGN.md',

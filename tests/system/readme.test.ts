@@ -80,3 +80,7 @@ test('the examples for the adapters work', async () => {
   ];
   assert.match(await run(program.join('\n')), /{ name: 'Ada' } blue\n$/);
 });
+
+test('the example for BullMQ runs its job, and ends by itself', async () => {
+  assert.equal(await run(new Guide('docs/guides/bullmq.md').block('quorate/bullmq')), 'sent to ada\n');
+});
