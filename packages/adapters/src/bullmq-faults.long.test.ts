@@ -1,0 +1,441 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { QuorateError } from '@quorate/client';
+import type { FlowJob, WorkerOptions } from 'bullmq';
+import { type TestCluster, withTestCluster } from 'quorate/testing';
+import { damageOf } from './testing/queue-audit.ts';
+import { type Coverage, QueueUnderFaults } from './testing/queue-under-faults.ts';
+import { type SimulatedJob, SimulatedProgram } from './testing/simulated-program.ts';
+
+const root = 'bullmq/bull:q/';
+const shortLocks = { lockDuration: 2_000, stalledInterval: 1_000 };
+
+/** Starts a producer for the queue `q`, whose calls run in its process. */
+async function startProducer(cluster: TestCluster, name = 'producer') {
+  const program = SimulatedProgram.start(cluster, name);
+  const queue = program.queue('q');
+  const call = async <Result>(code: (own: typeof queue) => Promise<Result>): Promise<Result> =>
+    program.run(async () => code(queue));
+  await call(async () => queue.waitUntilReady());
+  return { program, call };
+}
+
+/** Starts a worker whose jobs run until the test ends them. */
+function startWorker(cluster: TestCluster, name: string, options: Partial<WorkerOptions> = {}) {
+  const program = SimulatedProgram.start(cluster, name);
+  const started: (PromiseWithResolvers<unknown> & { readonly job: SimulatedJob })[] = [];
+  const reported: string[] = [];
+  const processor = async (job: SimulatedJob): Promise<unknown> => {
+    const result = Promise.withResolvers();
+    started.push({ ...result, job });
+    return result.promise;
+  };
+  const worker = program.worker('q', processor, options);
+  worker.on('completed', (job) => reported.push(`completed ${job.id}`));
+  worker.on('failed', (job) => reported.push(`failed ${job?.id}`));
+  worker.on('stalled', (id) => reported.push(`stalled ${id}`));
+  const run = async (index: number) => cluster.until(() => started[index], { withinMs: 120_000 });
+  return { program, worker, started, reported, run };
+}
+
+/** Calls `fault` when the leader has applied a number of commits that change the prefix, before it can answer the last. */
+async function atCommit(cluster: TestCluster, prefix: string, fault: () => void, count = 1): Promise<void> {
+  const { client } = await cluster.until(() => cluster.leader);
+  const { revision } = await client.rangePage({ key: 'none' });
+  const revisions = new Set<number>();
+  for await (const { entry } of client.watch({ prefix }, { startRevision: revision + 1 }))
+    if (revisions.add(entry.modRevision).size === count) return fault();
+}
+
+function isolateMembers(cluster: TestCluster): void {
+  for (const member of cluster.members) cluster.partition(member);
+}
+
+async function endOutage(cluster: TestCluster): Promise<void> {
+  cluster.heal();
+  for (const member of cluster.members) if (!member.isRunning) await cluster.restart(member);
+}
+
+async function compactAll({ client }: TestCluster): Promise<void> {
+  await client.compact((await client.put('unrelated', '')).revision);
+}
+
+/** Waits for a promise, but fails instead of hanging. */
+async function ended<Result>(cluster: TestCluster, promise: Promise<Result>): Promise<Result> {
+  await cluster.until(async () => Promise.allSettled([promise]), { withinMs: 120_000 });
+  return promise;
+}
+
+function summaryOf(job: SimulatedJob | undefined): object {
+  const { returnvalue, attemptsMade, attemptsStarted, stalledCounter } = job ?? {};
+  return { returnvalue, attemptsMade, attemptsStarted, stalledCounter };
+}
+
+const firstAttempt = { returnvalue: 'done', attemptsMade: 1, attemptsStarted: 1, stalledCounter: 0 };
+
+const outages: Readonly<Record<string, (cluster: TestCluster) => void>> = {
+  'the leader is killed': (cluster) => cluster.kill(cluster.leader ?? 'n1'),
+  'the leader is cut off': (cluster) => cluster.partition(cluster.leader ?? 'n1'),
+  'all members are killed': (cluster) => cluster.members.forEach((member) => cluster.kill(member)),
+  'all members are cut off': isolateMembers,
+};
+
+describe('BullMQ under random faults', () => {
+  it('ends every job once, keeps flows whole and limits unbroken, and delivers each event once', async (context) => {
+    const seed = Number(process.env['QUORATE_BULLMQ_SEED'] ?? 1);
+    const runs = Number(process.env['QUORATE_BULLMQ_SEEDS'] ?? 2);
+    const total = new Map<string, number>();
+    await withTestCluster({ seed, runs }, async (cluster) => {
+      const coverage: Coverage = await new QueueUnderFaults(cluster).run();
+      for (const [name, count] of Object.entries(coverage)) total.set(name, (total.get(name) ?? 0) + count);
+    });
+    context.diagnostic(JSON.stringify(Object.fromEntries(total)));
+    const missed = [...total].filter(([, count]) => count === 0);
+    assert.deepEqual(missed, [], 'the runs meet every situation that they check');
+  });
+});
+
+describe('a BullMQ worker in an outage', () => {
+  for (const [name, begin] of Object.entries(outages)) {
+    it(`keeps its jobs if ${name} for much longer than lockDuration`, async () => {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster);
+        const holder = startWorker(cluster, 'holder', { ...shortLocks, concurrency: 2 });
+        await call(async (queue) => queue.addBulk(['a', 'b'].map((job) => ({ name: job, data: {} }))));
+        const [short, long] = [await holder.run(0), await holder.run(1)];
+        const rival = startWorker(cluster, 'rival', shortLocks);
+        await cluster.advance(3_000);
+        begin(cluster);
+        // The completion then waits behind a renewal.
+        await cluster.advance(1_000);
+        short.resolve('done');
+        await cluster.advance(40_000);
+        await endOutage(cluster);
+        await cluster.advance(20_000);
+        long.resolve('done');
+        await cluster.advance(1_000);
+        assert.deepEqual([holder.reported, rival.reported], [['completed 1', 'completed 2'], []]);
+        for (const id of ['1', '2'])
+          assert.deepEqual(summaryOf(await call(async (queue) => queue.getJob(id))), firstAttempt);
+        assert.deepEqual([...holder.program.errors, ...rival.program.errors], []);
+      });
+    });
+  }
+
+  it('keeps its job while each member in turn is cut off, also the one that it is connected to', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      await call(async (queue) => queue.add('job', {}));
+      const holder = startWorker(cluster, 'holder', shortLocks);
+      const { resolve } = await holder.run(0);
+      const rival = startWorker(cluster, 'rival', shortLocks);
+      for (const member of cluster.members) {
+        await cluster.advance(6_000);
+        cluster.partition(member);
+        await cluster.advance(12_000);
+        cluster.heal();
+      }
+      resolve('done');
+      await cluster.advance(6_000);
+      assert.deepEqual([holder.reported, rival.reported], [['completed 1'], []]);
+    });
+  });
+
+  for (const commit of ['claim', 'renewal'] as const) {
+    it(`keeps a job whose ${commit} is answered only after the outage`, async () => {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster);
+        // The default lockDuration lets BullMQ look at its claims only every 7.5 seconds.
+        const holder = startWorker(cluster, 'holder', { stalledInterval: 500 });
+        const count = commit === 'claim' ? 1 : 2;
+        const cut = atCommit(cluster, `${root}status/1`, () => isolateMembers(cluster), count);
+        await cluster.advance(100);
+        await call(async (queue) => queue.add('job', {}));
+        await ended(cluster, cut);
+        await cluster.advance(60_000);
+        assert.equal(holder.started.length, count - 1);
+        await endOutage(cluster);
+        await cluster.advance(30_000);
+        (await holder.run(0)).resolve('done');
+        await cluster.advance(1_000);
+        assert.deepEqual(holder.reported, ['completed 1']);
+        assert.deepEqual(summaryOf(await call(async (queue) => queue.getJob('1'))), firstAttempt);
+      });
+    });
+  }
+
+  for (const meanwhile of [
+    'nothing happens',
+    'the events are trimmed',
+    'the history is compacted',
+  ] as const) {
+    it(`reports a completion whose answer was lost and keeps its next job, if ${meanwhile} meanwhile`, async () => {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster);
+        await call(async (queue) => queue.addBulk(['a', 'b'].map((name) => ({ name, data: {} }))));
+        const holder = startWorker(cluster, 'holder', { lockDuration: 600_000 });
+        const first = await holder.run(0);
+        const cut = atCommit(cluster, `${root}completed/`, () => cluster.partition('holder'));
+        await cluster.advance(100);
+        first.resolve('done');
+        await ended(cluster, cut);
+        await cluster.advance(30_000);
+        assert.deepEqual(holder.reported, []);
+        assert.equal(await call(async (queue) => queue.getJobState('2')), 'active');
+        if (meanwhile === 'the history is compacted') await compactAll(cluster);
+        if (meanwhile === 'the events are trimmed') {
+          await call(async (queue) => queue.trimEvents(0));
+          assert.equal(await cluster.client.count({ prefix: `${root}events/` }), 0);
+        }
+        cluster.heal();
+        (await holder.run(1)).resolve('done');
+        await cluster.until(() => holder.reported.length === 2);
+        assert.deepEqual(holder.reported, ['completed 1', 'completed 2']);
+        for (const id of ['1', '2'])
+          assert.deepEqual(summaryOf(await call(async (queue) => queue.getJob(id))), firstAttempt);
+        assert.deepEqual(holder.program.errors, []);
+      });
+    });
+  }
+
+  for (const name of ['all members are killed', 'all members are cut off']) {
+    it(`closes when idle, and by force when busy, while ${name}`, async () => {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster);
+        await call(async (queue) => queue.addBulk(['a', 'b'].map((job) => ({ name: job, data: {} }))));
+        const busy = startWorker(cluster, 'busy', { ...shortLocks, concurrency: 2 });
+        const finishing = await busy.run(1);
+        const [waiting, claiming] = [
+          startWorker(cluster, 'waiting', { drainDelay: 3_600 }),
+          startWorker(cluster, 'claiming', { drainDelay: 1 }),
+        ];
+        const events = waiting.program.events('q');
+        await cluster.advance(1_000);
+        outages[name]?.(cluster);
+        finishing.resolve('done');
+        const late = startWorker(cluster, 'late');
+        await cluster.advance(8_000);
+        for (const { program, worker } of [waiting, claiming, late])
+          await ended(
+            cluster,
+            program.run(async () => worker.close()),
+          );
+        const closing = [
+          busy.program.run(async () => busy.worker.close(true)),
+          waiting.program.run(async () => events.close()),
+        ];
+        await ended(cluster, Promise.all(closing));
+        assert.equal(cluster.leader, null);
+        assert.deepEqual(busy.reported, []);
+        assert.deepEqual([...waiting.program.errors, ...claiming.program.errors, ...late.program.errors], []);
+        // BullMQ emits the failure of a renewal that was under way.
+        for (const { message } of busy.program.errors) assert.equal(message, 'Connection is closed.');
+      });
+    });
+  }
+});
+
+describe('a stalled BullMQ job', () => {
+  for (const end of ['resolve', 'reject'] as const) {
+    it(`cannot be ${end === 'resolve' ? 'completed' : 'failed'} by the worker that has lost it`, async () => {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster);
+        await call(async (queue) => queue.add('job', {}));
+        const loser = startWorker(cluster, 'loser', shortLocks);
+        const lost = await loser.run(0);
+        cluster.partition('loser');
+        const winner = startWorker(cluster, 'winner', shortLocks);
+        const won = await winner.run(0);
+        lost[end](new Error('too late'));
+        cluster.heal();
+        await cluster.until(() => loser.program.errors.some(({ message }) => /Lock mismatch/.test(message)));
+        await cluster.advance(5_000);
+        assert.equal(await call(async (queue) => queue.getJobState('1')), 'active');
+        won.resolve('done');
+        await cluster.until(() => winner.reported.length === 2);
+        assert.deepEqual([loser.reported, winner.reported], [[], ['stalled 1', 'completed 1']]);
+        const job = await call(async (queue) => queue.getJob('1'));
+        assert.deepEqual(summaryOf(job), { ...firstAttempt, attemptsStarted: 2, stalledCounter: 1 });
+        assert.equal(job?.failedReason, undefined);
+      });
+    });
+  }
+
+  for (const maxStalledCount of [0, 2]) {
+    it(`that kills its process fails as a maxStalledCount of ${maxStalledCount} says`, async () => {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster);
+        await call(async (queue) => queue.add('fatal', {}, { attempts: 10 }));
+        const process = cluster.startProcess('worker');
+        const isFailed = async (): Promise<boolean> =>
+          (await call(async (queue) => queue.getJobState('1'))) === 'failed';
+        let kills = 0;
+        const crash = async (): Promise<void> => {
+          kills += 1;
+          cluster.kill(process);
+          await sleep(1);
+        };
+        for (let starts = 0; starts < 10 && !(await isFailed()); starts += 1) {
+          await cluster.restart(process);
+          new SimulatedProgram(process).worker('q', crash, { ...shortLocks, maxStalledCount });
+          await cluster.until(async () => !process.isRunning || isFailed());
+        }
+        assert.equal(kills, maxStalledCount + 1);
+        const job = await call(async (queue) => queue.getJob('1'));
+        assert.equal(job?.failedReason, 'job stalled more than allowable limit');
+      });
+    });
+  }
+});
+
+describe('a BullMQ producer in an outage', () => {
+  const isUnknown = (error: unknown): boolean => error instanceof QuorateError && error.outcome === 'unknown';
+
+  it('rejects with the outcome none if it reaches no member, and adds nothing later', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      isolateMembers(cluster);
+      const adds = Array.from({ length: 200 }, async () => call(async (queue) => queue.add('job', {})));
+      for (const add of await ended(cluster, Promise.allSettled(adds))) {
+        assert.ok(add.status === 'rejected' && add.reason instanceof QuorateError);
+        assert.deepEqual([add.reason.isOutage, add.reason.outcome], [true, 'none']);
+      }
+      cluster.heal();
+      await cluster.advance(30_000);
+      assert.equal(await call(async (queue) => queue.count()), 0);
+    });
+  });
+
+  for (const size of [1, 200]) {
+    for (const isLong of [false, true]) {
+      it(`adds ${size} jobs once if the answer is lost in a ${isLong ? 'long' : 'short'} partition`, async () => {
+        await withTestCluster({}, async (cluster) => {
+          const { call } = await startProducer(cluster);
+          const cut = atCommit(cluster, `${root}job/`, () => cluster.partition('producer'));
+          await cluster.advance(100);
+          const jobs = Array.from({ length: size }, () => ({ name: 'job', data: {} }));
+          const adding = call(async (queue) => (size === 1 ? queue.add('job', {}) : queue.addBulk(jobs)));
+          await ended(cluster, cut);
+          if (isLong) await assert.rejects(ended(cluster, adding), isUnknown);
+          else await cluster.advance(1_000);
+          cluster.heal();
+          if (!isLong) await ended(cluster, adding);
+          await cluster.advance(30_000);
+          assert.equal(await call(async (queue) => queue.count()), size);
+        });
+      });
+    }
+  }
+});
+
+describe('an idle BullMQ worker', () => {
+  const neverPolls = { drainDelay: 1_000_000, skipStalledCheck: true };
+
+  it('wakes for an add at any moment of going idle', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      const { run, reported } = startWorker(cluster, 'worker', neverPolls);
+      const kinds = [{}, { priority: 1 }, { delay: 30 }];
+      await call(async (queue) => queue.add('job', {}));
+      for (let index = 0; index < 90; index += 1) {
+        const { resolve } = await run(index);
+        // The add moves in steps of 0.25 ms across the worker's completion, its read and the start of its watch.
+        const offsetMs = index / 4 - 5;
+        await Promise.all([
+          cluster.clock.sleep(Math.max(0, -offsetMs)).then(resolve),
+          cluster.clock
+            .sleep(Math.max(0, offsetMs))
+            .then(async () => call(async (queue) => queue.add('job', {}, kinds[index % kinds.length]))),
+        ]);
+      }
+      await run(90);
+      assert.equal(reported.length, 90);
+    });
+  });
+
+  it('wakes for an add after each outage, and for one that was compacted while it was cut off', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      const { run, started, program } = startWorker(cluster, 'worker', neverPolls);
+      const add = async (): Promise<unknown> => {
+        await cluster.until(async () => call(async (queue) => queue.getJobCounts()));
+        return call(async (queue) => queue.add('job', {}));
+      };
+      for (const [index, begin] of Object.values(outages).entries()) {
+        await cluster.advance(3_000);
+        begin(cluster);
+        await cluster.advance(20_000);
+        await endOutage(cluster);
+        await add();
+        (await run(index)).resolve('done');
+      }
+      await cluster.advance(3_000);
+      cluster.partition('worker');
+      await cluster.advance(20_000);
+      await add();
+      await compactAll(cluster);
+      cluster.heal();
+      await run(4);
+      assert.deepEqual([started.length, program.errors], [5, []]);
+    });
+  });
+});
+
+/** A tree with these numbers of children at each level. */
+function treeOf([width, ...rest]: readonly number[]): FlowJob {
+  return { name: 'node', queueName: 'q', children: Array.from({ length: width ?? 0 }, () => treeOf(rest)) };
+}
+
+describe('large BullMQ calls', () => {
+  for (const removal of ['drain', 'remove'] as const) {
+    it(`leave a valid queue after each kill in the middle of ${removal}`, async () => {
+      await withTestCluster({}, async (cluster) => {
+        const producer = SimulatedProgram.start(cluster, 'producer');
+        const { job } = await producer.run(async () => producer.flows().add(treeOf([3, 5, 9])));
+        const left = async (): Promise<number> => cluster.client.count({ prefix: `${root}job/` });
+        const counts = [await left()];
+        while (counts.length < 50 && counts.at(-1) !== 0) {
+          await cluster.restart('producer');
+          const program = new SimulatedProgram(producer.process);
+          const queue = program.queue('q');
+          const killed = atCommit(cluster, `${root}job/`, () => cluster.kill('producer'));
+          await cluster.advance(100);
+          void program.run(async () => (removal === 'drain' ? queue.drain() : queue.remove(job.id ?? '')));
+          await ended(cluster, killed);
+          assert.deepEqual(await damageOf(cluster.client, 'q'), []);
+          counts.push(await left());
+        }
+        assert.ok(counts.length > 3, `the removal takes several steps: ${counts.join()}`);
+        assert.deepEqual([counts[0], counts.at(-1)], [154, 0]);
+      });
+    });
+  }
+
+  it('commit a flow of 1,000 jobs beside producers that add without a pause', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const added = [0, 0, 0];
+      const ending = new AbortController();
+      const producing = added.map(async (_, index) => {
+        const { call } = await startProducer(cluster, `producer${index}`);
+        for (let count = 1; !ending.signal.aborted; count += 1) {
+          await call(async (queue) => queue.add('job', {}));
+          added[index] = count;
+        }
+      });
+      await cluster.until(() => added.every((count) => count > 3));
+      const program = SimulatedProgram.start(cluster, 'flows');
+      try {
+        await program.run(async () => program.flows().add(treeOf([999])));
+        const before = [...added];
+        await cluster.until(() => added.every((count, index) => count > (before[index] ?? 0)));
+      } finally {
+        ending.abort();
+      }
+      await Promise.all(producing);
+      const expected = added.reduce((sum, count) => sum + count, 1_000);
+      assert.equal(await cluster.client.count({ prefix: `${root}job/` }), expected);
+      assert.deepEqual(await damageOf(cluster.client, 'q'), []);
+    });
+  });
+});

@@ -1,0 +1,60 @@
+import {
+  FlowProducer,
+  type IQueueBackend,
+  type Job,
+  Queue,
+  QueueEvents,
+  Worker,
+  type WorkerOptions,
+} from 'bullmq';
+import type { TestCluster, TestProcess } from 'quorate/testing';
+import { quorateBackend, type QuorateBackendFactory } from '../bullmq.ts';
+
+export type SimulatedJob = Job<unknown, unknown>;
+export type SimulatedQueue = Queue<unknown, unknown, string, unknown, unknown, string, IQueueBackend>;
+export type SimulatedWorker = Worker<unknown, unknown, string, IQueueBackend>;
+export type Processor = (job: SimulatedJob) => Promise<unknown>;
+
+const connection = {};
+
+/** A program that uses BullMQ in one life of a simulated process. After a restart, make another one. */
+export class SimulatedProgram {
+  readonly process: TestProcess;
+  /** What its queues, workers and listeners have emitted as `error`. */
+  readonly errors: Error[] = [];
+  readonly #backend: QuorateBackendFactory;
+
+  constructor(process: TestProcess) {
+    this.process = process;
+    this.#backend = quorateBackend({ client: process.client });
+  }
+
+  static start(cluster: TestCluster, name: string): SimulatedProgram {
+    return new SimulatedProgram(cluster.startProcess(name));
+  }
+
+  /** Calls of BullMQ must be made in here, or their timers are real. */
+  run<Result>(code: () => Result): Result {
+    return this.process.run(code);
+  }
+
+  queue(name: string): SimulatedQueue {
+    const queue: SimulatedQueue = this.run(() => new Queue(name, { connection }, this.#backend));
+    return queue.on('error', (error) => this.errors.push(error));
+  }
+
+  flows(): FlowProducer<IQueueBackend> {
+    const flows = this.run(() => new FlowProducer({ connection }, this.#backend));
+    return flows.on('error', (error) => this.errors.push(error));
+  }
+
+  worker(name: string, processor: Processor | null, options: Partial<WorkerOptions> = {}): SimulatedWorker {
+    const worker = this.run(() => new Worker(name, processor, { ...options, connection }, this.#backend));
+    return worker.on('error', (error) => this.errors.push(error));
+  }
+
+  events(name: string, lastEventId = '$'): QueueEvents<unknown, IQueueBackend> {
+    const events = this.run(() => new QueueEvents(name, { connection, lastEventId }, this.#backend));
+    return events.on('error', (error) => this.errors.push(error));
+  }
+}
