@@ -1,4 +1,3 @@
-import { isLocked } from '../operations/job-table.ts';
 import { proveWritable, type Suspect, takeStalled } from '../operations/stalled.ts';
 import { isPassing, pause, pauseAfter } from '../runner/outages.ts';
 import { nameIn, type Status } from '../store/layout.ts';
@@ -59,11 +58,11 @@ export class StalledCheck {
   async #lookTwice(signal: AbortSignal): Promise<string[] | null> {
     const { stalledInterval, maxStalledCount } = this.#options;
     const { keys, suspects } = await this.#timed(
-      this.#access.read(async (reader) => ({ keys: reader.keys, suspects: await overdue(reader) })),
+      this.#access.read(async (reader) => ({ keys: reader.keys, suspects: await activeJobs(reader) })),
     );
     const mayFollowOutage = !this.#hasLooked;
     this.#hasLooked = true;
-    if (suspects.length === 0) return [];
+    if (suspects.every(({ deadline }) => deadline >= Date.now())) return [];
     await this.#timed(this.#access.submit(proveWritable(keys)));
     const startMs = performance.now();
     // A worker that checks more often than the grace period lasts cannot miss an outage, so it need not wait as long.
@@ -77,10 +76,12 @@ export class StalledCheck {
       );
       if (signal.aborted || this.#outageMs > startMs) return null;
     }
+    // The other claims of a dead worker have usually run out meanwhile, and were unchanged for as long.
+    const overdue = suspects.filter(({ deadline }) => deadline < Date.now());
     const outcomes = await Promise.allSettled(
-      suspects.map(async (suspect) => this.#access.submit(takeStalled(keys, suspect, maxStalledCount))),
+      overdue.map(async (suspect) => this.#access.submit(takeStalled(keys, suspect, maxStalledCount))),
     );
-    const taken = suspects.filter(
+    const taken = overdue.filter(
       (_, index) => outcomes[index]?.status === 'fulfilled' && outcomes[index].value,
     );
     const failed = outcomes.find((outcome) => outcome.status === 'rejected');
@@ -97,8 +98,8 @@ export class StalledCheck {
   }
 }
 
-/** The active jobs without a claim that lasts, newest first, so that the oldest ends up at the front of the queue. */
-async function overdue(reader: QueueReader): Promise<Suspect[]> {
+/** The active jobs, newest first, so that the oldest ends up at the front of the queue. */
+async function activeJobs(reader: QueueReader): Promise<Suspect[]> {
   const { client, keys, signal } = reader;
   const entries = await reader.list({ prefix: keys.index('active') }, { keysOnly: true });
   const ids = entries.map((entry) => nameIn(entry.keyText())).reverse();
@@ -112,6 +113,6 @@ async function overdue(reader: QueueReader): Promise<Suspect[]> {
   return ids.flatMap((id, index) => {
     const version = stored[index]?.text() ?? 'null';
     const status = JSON.parse(version) as Status | null;
-    return status?.state === 'active' && !isLocked(status, Date.now()) ? [{ id, version }] : [];
+    return status?.state === 'active' ? [{ id, version, deadline: status.claim?.deadline ?? 0 }] : [];
   });
 }

@@ -4,8 +4,8 @@ import { moveToReady } from './enqueue.ts';
 import { JobTable } from './job-table.ts';
 import { schedulerOf } from './schedulers.ts';
 
-/** An active job whose claim was overdue. `version` is its status as it was stored then. */
-export type Suspect = { readonly id: string; readonly version: string };
+/** An active job at the first look. `version` is its status as it was stored then. */
+export type Suspect = { readonly id: string; readonly version: string; readonly deadline: number };
 
 /** A write that changes nothing. It shows that the store would also take the renewal of a claim. */
 export function proveWritable(keys: QueueKeys): Operation<void> {
