@@ -146,7 +146,8 @@ export function leaveParent(name: JobName, parentKey: string | undefined): Opera
     if (parentKey && parentKeyOf(job.status) !== parentKey) return false;
     if ((await parentOf(job)) === null) throw new Refusal('missingParent', { command, job: `${parentKey}` });
     if (!(await detach(job, null))) return false;
-    job.queue.update(job, { parent: undefined });
+    // A flow can make a job its own parent, which has then just moved.
+    job.queue.update(await job.queue.require(job.id, command), { parent: undefined });
     return true;
   });
 }

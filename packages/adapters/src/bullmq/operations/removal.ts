@@ -12,7 +12,7 @@ const stepJobs = 30;
 /** The children of one parent that are loaded at once. Each takes three reads. */
 const treeJobs = 8;
 
-/** Where a sweep is. It visits the entries from the key `from` on, and ends after `left` jobs. */
+/** Where a sweep is. It visits the entries from the key `from` on, and ends after `left` of them. */
 export type Sweep = { readonly state: State; readonly from?: string | undefined; readonly left: number };
 
 /** `next` is null if the sweep is over. */
@@ -33,14 +33,14 @@ export async function sweep(
   await Promise.allSettled(entries.map(async (entry) => queue.load(nameIn(entry))));
   const ids: string[] = [];
   for (const [index, entry] of entries.entries()) {
-    if (index > 0 && !queue.tx.hasRoom) return { ids, next: { state, from: entry, left: left - ids.length } };
+    if (index > 0 && !queue.tx.hasRoom) return { ids, next: { state, from: entry, left: left - index } };
     const job = await queue.loadEntry(entry);
     const choice = job !== null && (await choose(job, entry));
     if (choice === 'end') return { ids, next: null };
     if (job !== null && choice && (await queue.tx.tryPart(async () => change(job)))) ids.push(job.id);
   }
-  const isOver = entries.length < limit || ids.length === left;
-  return { ids, next: isOver ? null : { state, from: `${entries.at(-1)}\0`, left: left - ids.length } };
+  const isOver = entries.length < limit || entries.length === left;
+  return { ids, next: isOver ? null : { state, from: `${entries.at(-1)}\0`, left: left - entries.length } };
 }
 
 function cleanup<Result>(keys: QueueKeys, run: (queue: JobTable) => Promise<Result>): Operation<Result> {
@@ -100,8 +100,10 @@ export function obliterateStep(keys: QueueKeys, force: boolean): Operation<boole
 }
 
 /** Removes a job and reports that, without its children. */
-async function removeOne(job: Job): Promise<void> {
-  await detach(job, null);
+async function removeOne(child: Job): Promise<void> {
+  await detach(child, null);
+  // A flow can make a job its own parent, which has then just moved.
+  const job = (await child.queue.load(child.id)) ?? child;
   await releaseAtRemoval(job);
   await job.queue.delete(job);
   job.queue.emit('removed', {
