@@ -72,7 +72,8 @@ export abstract class WorkingBackend extends ReadingBackend {
     for (let step = 1; ; step += 1) {
       const startMs = performance.now();
       const claimed = await this.#claim(this.#claimant(token, name), step >= promotionStepsMax, signal);
-      const next = await this.#confirm(claimed, token, startMs);
+      // During a shutdown, a renewal could wait through another outage.
+      const next = signal.aborted ? claimed : await this.#confirm(claimed, token, startMs);
       if (next !== null || signal.aborted) return next ?? [null, 0, 0, 0];
     }
   }
