@@ -110,9 +110,9 @@ describe('a BullMQ worker in an outage', () => {
         // The completion then waits behind a renewal.
         await cluster.advance(1_000);
         short.resolve('done');
-        await cluster.advance(40_000);
-        await endOutage(cluster);
         await cluster.advance(20_000);
+        await endOutage(cluster);
+        await cluster.advance(12_000);
         long.resolve('done');
         await cluster.advance(1_000);
         assert.deepEqual([holder.reported, rival.reported], [['completed 1', 'completed 2'], []]);
@@ -122,6 +122,32 @@ describe('a BullMQ worker in an outage', () => {
       });
     });
   }
+
+  it('keeps its job if it reconnects two seconds later than another worker', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      await call(async (queue) => queue.add('job', {}));
+      const holder = startWorker(cluster, 'holder', shortLocks);
+      const { resolve } = await holder.run(0);
+      const rival = startWorker(cluster, 'rival', shortLocks);
+      await cluster.advance(1_000);
+      isolateMembers(cluster);
+      await cluster.advance(20_000);
+      cluster.heal();
+      cluster.partition('holder');
+      // A check for stalled jobs writes this key when it has found an overdue claim.
+      await ended(
+        cluster,
+        atCommit(cluster, `${root}meta`, () => undefined),
+      );
+      await cluster.advance(2_000);
+      cluster.heal();
+      await cluster.advance(10_000);
+      resolve('done');
+      await cluster.advance(1_000);
+      assert.deepEqual([holder.reported, rival.reported], [['completed 1'], []]);
+    });
+  });
 
   it('keeps its job while each member in turn is cut off, also the one that it is connected to', async () => {
     await withTestCluster({}, async (cluster) => {

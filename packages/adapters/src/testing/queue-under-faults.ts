@@ -8,16 +8,23 @@ import { type SimulatedJob, SimulatedProgram } from './simulated-program.ts';
 
 const queueName = 'work';
 const limits: Limits = { concurrency: 4, max: 4, durationMs: 1_000 };
-/** Each run has these faults in a random order. `holder` is a worker with an active job. */
+const anyMs = [300, 2_000, 7_000, 18_000];
+/** Long enough for a job to be taken from its worker. */
+const stallingMs = [5_500, 7_000, 12_000];
+/**
+ * Each run has these faults in a random order. A fault begins with a commit that writes to the folder `at`, so that it
+ * leaves outcomes unknown. `holder` is a worker that has claimed a job, and `runner` is one whose processor has just
+ * begun a job.
+ */
 const faults = [
-  { victims: 'leader', how: 'kill' },
-  { victims: 'leader and program', how: 'partition' },
-  { victims: 'members', how: 'either' },
-  { victims: 'holder', how: 'kill' },
-  { victims: 'holder', how: 'partition' },
-  { victims: 'holder', how: 'partition' },
-  { victims: 'producers and listeners', how: 'partition' },
-  { victims: 'some programs', how: 'either' },
+  { victims: 'leader', how: 'kill', at: 'job/', lastsMs: anyMs },
+  { victims: 'leader and program', how: 'partition', at: 'status/', lastsMs: anyMs },
+  { victims: 'members', how: 'either', at: 'status/', lastsMs: anyMs },
+  { victims: 'holder', how: 'kill', at: 'active/', lastsMs: stallingMs },
+  { victims: 'runner', how: 'partition', at: null, lastsMs: [7_000, 12_000] },
+  { victims: 'holder', how: 'partition', at: 'active/', lastsMs: stallingMs },
+  { victims: 'producers and listeners', how: 'partition', at: 'job/', lastsMs: [18_000] },
+  { victims: 'some programs', how: 'either', at: 'job/', lastsMs: anyMs },
 ] as const;
 type Fault = (typeof faults)[number];
 const workerOptions = { concurrency: 3, lockDuration: 2_000, stalledInterval: 1_000, maxStalledCount: 1_000 };
@@ -60,7 +67,8 @@ export class QueueUnderFaults {
   readonly #reported: string[] = [];
   /** The events that each listener has received, in the form of the audit. */
   readonly #heard: string[][] = [[], []];
-  #producing = new Set<TestProcess>();
+  readonly #producing = new Set<TestProcess>();
+  #nextRunner = Promise.withResolvers<TestProcess>();
   #isEnding = false;
 
   constructor(cluster: TestCluster) {
@@ -120,6 +128,7 @@ export class QueueUnderFaults {
   #work(program: SimulatedProgram): void {
     const processor = async (job: SimulatedJob): Promise<string> => {
       const holder = holderOf(job.token, job.attemptsStarted);
+      this.#nextRunner.resolve(program.process);
       // Some jobs outlast their first claim, and some outlast a partition in which they are taken away.
       await sleep(pick([0, 0, 20, 20, 200, 200, 2_500, 8_000]));
       if (below(4) === 0) throw new Error(holder);
@@ -153,13 +162,12 @@ export class QueueUnderFaults {
   async #injectFault(fault: Fault): Promise<void> {
     const cluster = this.#cluster;
     const leader = await cluster.until(() => cluster.leader);
-    // Strike within a commit, where a fault leaves outcomes unknown.
-    await nextCommit(leader, fault.victims === 'holder' ? 'active/' : pick(['job/', 'status/']));
-    const victims = this.#victimsOf(fault, leader);
+    if (fault.at !== null) await nextCommit(leader, fault.at);
+    const victims = await this.#victimsOf(fault, leader);
     const isKill = fault.how === 'either' ? below(2) === 0 : fault.how === 'kill';
     if (isKill) for (const victim of victims) cluster.kill(victim);
     else cluster.partition(...victims);
-    await sleep(pick(fault.victims === 'holder' ? [5_500, 7_000, 12_000] : [300, 2_000, 7_000, 18_000]));
+    await sleep(pick(fault.lastsMs));
     await this.#compact();
     cluster.heal();
     for (const victim of isKill ? victims : []) {
@@ -169,7 +177,7 @@ export class QueueUnderFaults {
     await sleep(below(4_000));
   }
 
-  #victimsOf({ victims }: Fault, leader: TestProcess): readonly TestProcess[] {
+  async #victimsOf({ victims }: Fault, leader: TestProcess): Promise<readonly TestProcess[]> {
     const programs = [...this.#starts.keys()];
     switch (victims) {
       case 'leader':
@@ -181,6 +189,10 @@ export class QueueUnderFaults {
       case 'holder': {
         const active = [...this.#audit.statuses.values()].findLast(({ state }) => state === 'active');
         return programs.filter(({ name }) => name === (active?.processedBy ?? 'worker0'));
+      }
+      case 'runner': {
+        const { promise } = (this.#nextRunner = Promise.withResolvers());
+        return [await this.#cluster.until(async () => promise)];
       }
       case 'producers and listeners':
         return programs.filter(({ name }) => !name.startsWith('worker'));
@@ -294,7 +306,8 @@ function randomFlow(unit: string): FlowJob {
     name: 'part',
     queueName,
     data: { unit, size, part } satisfies Tagged,
-    opts: { ...randomOptions(), ignoreDependencyOnFailure: true },
+    // BullMQ's own ids for the jobs of a flow do not follow from the seed.
+    opts: { ...randomOptions(), jobId: `${unit}-${part}`, ignoreDependencyOnFailure: true },
     children,
   });
   return node(0, [node(1, [node(2)]), ...Array.from({ length: size - 3 }, (_, index) => node(3 + index))]);
