@@ -17,7 +17,7 @@ const stallingMs = [5_500, 7_000, 12_000];
  * begun a job.
  */
 const faults = [
-  { victims: 'leader', how: 'kill', at: 'job/', lastsMs: anyMs },
+  { victims: 'leader and listener', how: 'kill', at: 'job/', lastsMs: anyMs },
   { victims: 'leader and program', how: 'partition', at: 'status/', lastsMs: anyMs },
   { victims: 'members', how: 'either', at: 'status/', lastsMs: anyMs },
   { victims: 'holder', how: 'kill', at: 'active/', lastsMs: stallingMs },
@@ -129,8 +129,8 @@ export class QueueUnderFaults {
     const processor = async (job: SimulatedJob): Promise<string> => {
       const holder = holderOf(job.token, job.attemptsStarted);
       this.#nextRunner.resolve(program.process);
-      // Some jobs outlast their first claim, and some outlast a partition in which they are taken away.
-      await sleep(pick([0, 0, 20, 20, 200, 200, 2_500, 8_000]));
+      // A job that has stalled runs long, so that its new holder still has it when the former one returns.
+      await sleep(job.stalledCounter > 0 ? 10_000 : pick([0, 0, 20, 20, 200, 200, 2_500, 8_000]));
       if (below(4) === 0) throw new Error(holder);
       return holder;
     };
@@ -180,8 +180,8 @@ export class QueueUnderFaults {
   async #victimsOf({ victims }: Fault, leader: TestProcess): Promise<readonly TestProcess[]> {
     const programs = [...this.#starts.keys()];
     switch (victims) {
-      case 'leader':
-        return [leader];
+      case 'leader and listener':
+        return [leader, pick(programs.filter(({ name }) => name.startsWith('listener')))];
       case 'leader and program':
         return [leader, pick(programs)];
       case 'members':
