@@ -10,7 +10,7 @@ import { type Backends, Comparison, type WallClock } from './testing/bullmq-comp
 import { findRedis, startRedis } from './testing/redis-server.ts';
 import { startMember } from './testing/test-member.ts';
 
-const defaultCount = 14;
+const defaultCount = 18;
 /**
  * `QUORATE_BULLMQ_SEEDS=1000` tries more sequences; `QUORATE_BULLMQ_SEED=4711` repeats one, or is the first of
  * those.

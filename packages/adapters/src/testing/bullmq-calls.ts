@@ -62,7 +62,7 @@ export class CallSource {
     this.#prefix = prefix;
     this.#backlog = random.pick([2, 4, 10]);
     const share = random.pick([0.3, 0.5, 0.9]);
-    this.#topics = new Set(topics.filter(() => random.chance(share)));
+    this.#topics = new Set(topics.filter((topic) => random.chance(topic === 'flows' ? 0.7 : share)));
     this.#secondQueueShare = this.#topics.has('flows') ? random.pick([0.1, 0.4]) : 0;
   }
 
@@ -96,7 +96,7 @@ export class CallSource {
       jobs.filter(({ state }) => !['removed', 'completed', 'failed'].includes(state)).length < this.#backlog;
     const kinds: [weight: number, topic: Topic | null, draw: () => Call | undefined][] = [
       [hasRoom ? 16 : 4, null, () => this.#add()],
-      [16, null, () => this.#claim()],
+      [20, null, () => this.#claim()],
       [30, null, () => this.#letGo()],
       [5, null, () => this.#retry()],
       [hasRoom ? 12 : 1, 'flows', () => this.#flow()],
@@ -287,7 +287,7 @@ export class CallSource {
 
   #tree(depth: number): FlowJob {
     const random = this.#random;
-    const count = random.chance([0.95, 0.3, 0][depth] ?? 0) ? random.between(1, 3) : 0;
+    const count = random.chance([0.95, 0.3, 0][depth] ?? 0) ? random.pick([1, 1, 1, 2, 2, 3]) : 0;
     // Without an id, BullMQ would draw a UUID.
     const opts = {
       jobId: `f${(this.#flowJobs += 1)}`,
@@ -325,9 +325,10 @@ export class CallSource {
   #claim(): Call {
     // The token 0 claims without a lock, which lets `remove` and `clean` take an active job.
     const token = this.#draws('removal', 0.15) ? '0' : this.#random.pick(['t1', 't2']);
+    const ready = this.#job(({ state }) => state === 'waiting' || state === 'prioritized');
     return {
       on: 'worker',
-      queue: this.#queue(),
+      queue: ready?.queue ?? this.#queue(),
       method: 'getNextJob',
       args: [token, { block: false }],
       token,
