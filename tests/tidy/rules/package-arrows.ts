@@ -28,6 +28,7 @@ const bundledPackages: ReadonlySet<string> = new Set(['console']);
 
 /** What the tests of a package may import in addition. */
 const testArrows: Readonly<Record<string, readonly string[]>> = {
+  adapters: ['raft'],
   backup: ['certificates'],
   client: ['certificates', 'api', 'replica'],
 };
