@@ -18,6 +18,11 @@ for (const name of entries.map((entry) => basename(entry.default, '.js'))) {
   writeFileSync(join(dist, `${name}.cjs`), `module.exports = require('./${name}.js');\n`);
 }
 const libraries = librariesOf(modules);
-const licenses = libraries.map(({ name, version, directory }) => licenseOf(`${name} ${version}`, directory));
+// Many libraries have the same license word for word, so each text appears once, below the names of all of them.
+const byLicense = Map.groupBy(libraries, ({ directory }) => licenseOf('', directory));
+const licenses = Array.from(
+  byLicense,
+  ([license, group]) => group.map(({ name, version }) => `${name} ${version}`).join('\n') + license,
+);
 writeFileSync(join(dist, 'contained-licenses.txt'), licenses.join(''));
 writeFileSync(join(dist, billName), billOfMaterials(manifest, libraries.map(npmComponent)));
