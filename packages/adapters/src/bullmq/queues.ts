@@ -3,6 +3,8 @@ import { trimEvents } from './background/events.ts';
 import { applyRetention, type Retention } from './operations/retention.ts';
 import { type Call, Lane } from './runner/lane.ts';
 import { isPassing, withinTime } from './runner/outages.ts';
+import { RangeBounds } from './runner/range-bounds.ts';
+import { RecentMap } from './runner/recent-map.ts';
 import type { FinishedState, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
 import type { Operation } from './store/queue-transaction.ts';
@@ -14,12 +16,15 @@ export type Role = 'producer' | 'worker';
 const trimmingEvents = 1_000;
 /** BullMQ's default for the length of a queue's events. */
 const defaultEventsMax = 10_000;
+/** What a lane has learned outlasts its idle times, for so many lanes. */
+const rememberedLanesMax = 64;
 
 /** What the backends of one factory share: a lane for each busy queue and role, and the cleanups that follow commits. */
 export class Queues {
   readonly client: QuorateClient;
   readonly #timeoutMs: number;
   readonly #lanes = new Map<string, Lane>();
+  readonly #bounds = new RecentMap<RangeBounds>(rememberedLanesMax);
   /** The running cleanups, by queue and then by kind. */
   readonly #cleanups = new Map<string, Map<string, Promise<void>>>();
 
@@ -35,6 +40,7 @@ export class Queues {
       new Lane({
         client: this.client,
         queue,
+        bounds: this.#bounds.obtain(name, () => new RangeBounds(this.client)),
         timeoutMs: role === 'worker' ? null : this.#timeoutMs,
         onEvents: (keys, count) => this.noteEvents(keys, count),
         onIdle: () => this.#lanes.delete(name),

@@ -1,7 +1,7 @@
 import { type KeyRange, operation, type RangePage } from '@quorate/client';
 import { concurrencyOf } from '../operations/claim.ts';
 import { pause } from '../runner/outages.ts';
-import { numberIn, parseMeta } from '../store/layout.ts';
+import { digits, numberIn, parseMeta } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 
 /** `score` is the time at which the worker should claim a job, or 0 for now. */
@@ -17,14 +17,20 @@ export async function waitForJob(
   { client, keys, signal }: QueueReader,
   timeoutMs: number,
 ): Promise<WakeUp | null> {
-  const heads = (['waiting', 'prioritized', 'delayed', 'active'] as const).map((state) =>
-    operation.range({ prefix: keys.index(state) }, { limit: 1, keysOnly: true }),
-  );
+  // The member counts all keys of a range, so leave out the jobs that are due after this wait.
+  const soon = {
+    from: keys.index('delayed'),
+    to: keys.index('delayed') + digits(Date.now() + timeoutMs + 1),
+  };
+  const whole = (['waiting', 'prioritized', 'active'] as const).map((state) => ({
+    prefix: keys.index(state),
+  }));
+  const heads = [soon, ...whole].map((range) => operation.range(range, { limit: 1, keysOnly: true }));
   const { revision, results } = await client
     .transaction()
     .then(operation.get(keys.meta), ...heads)
     .commit({ signal });
-  const [stored, waiting, prioritized, delayed, active] = results as readonly RangePage[];
+  const [stored, delayed, waiting, prioritized, active] = results as readonly RangePage[];
   const meta = parseMeta(keys, stored?.items[0]?.text() ?? null);
   const isPaused = meta.fields['paused'] !== undefined;
   const isMaxed = (active?.count ?? 0) >= concurrencyOf(meta);

@@ -9,6 +9,7 @@ import { parseMeta, type QueueKeys } from '../store/layout.ts';
 import { commitMaxBytes } from '../store/limits.ts';
 import type { Operation } from '../store/queue-transaction.ts';
 import { Draft, type Write } from './draft.ts';
+import type { RangeBounds } from './range-bounds.ts';
 import { RevisionSnapshot, type Snapshot, TransactSnapshot } from './snapshots.ts';
 
 /** A nested transaction may have as many operations as the lists around it leave of 128: here 100 + 3 × 8. */
@@ -27,6 +28,7 @@ export type Attempt = {
 export type Batch = {
   readonly client: QuorateClient;
   readonly queue: QueueKeys;
+  readonly bounds: RangeBounds;
   readonly operations: readonly Operation<unknown>[];
   readonly signal: AbortSignal;
   readonly needsReceipt: boolean;
@@ -52,7 +54,11 @@ export async function commitBatch(batch: Batch): Promise<Attempt> {
   try {
     return await batch.client.transact(
       async (tx) => {
-        const attempt = await runOperations(batch, new TransactSnapshot(tx), false);
+        const attempt = await runOperations(
+          batch,
+          new TransactSnapshot(tx, batch.bounds, batch.signal),
+          false,
+        );
         for (const { key, value, ttlSeconds } of attempt.draft.writes()) {
           if (value === null) tx.delete(key);
           else tx.put(key, value, ttlSeconds === undefined ? {} : { ttlSeconds });

@@ -3,6 +3,7 @@ import { transactionOperationsMax } from '@quorate/client';
 import { eventsName, type QueueEvent, type QueueKeys } from '../store/layout.ts';
 import { commitMaxBytes } from '../store/limits.ts';
 import type { QueueTransaction } from '../store/queue-transaction.ts';
+import { isBefore, spanOf } from './key-span.ts';
 import type { Snapshot } from './snapshots.ts';
 
 /** One more job of an operation without a bound must fit into what is left beyond this. */
@@ -216,12 +217,7 @@ export class Draft implements QueueTransaction {
     const name = `${prefix.length} ${from}`;
     const cursor = this.#cursors.get(name) ?? {
       keys: [],
-      // Keys are UTF-8, where this byte does not occur.
-      rest: this.#options.snapshot.keys(
-        from,
-        Buffer.concat([Buffer.from(prefix), Buffer.of(0xff)]),
-        expected,
-      ),
+      rest: this.#options.snapshot.keys(spanOf(prefix, from), expected),
       pulled: Promise.resolve(true),
     };
     this.#cursors.set(name, cursor);
@@ -259,12 +255,6 @@ async function pull(cursor: Cursor, count: number): Promise<void> {
     return value !== undefined;
   });
   await cursor.pulled;
-}
-
-/** Compares as the store does. The order of JavaScript's strings differs from that of UTF-8 only for surrogates. */
-function isBefore(a: string, b: string): boolean {
-  const surrogate = /[\ud800-\udfff]/;
-  return surrogate.test(a) || surrogate.test(b) ? Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0 : a < b;
 }
 
 function isCounters(key: string): boolean {

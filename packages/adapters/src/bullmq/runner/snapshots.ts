@@ -6,6 +6,8 @@ import {
   type QuorateClient,
   type Tx,
 } from '@quorate/client';
+import type { KeySpan } from './key-span.ts';
+import type { RangeBounds } from './range-bounds.ts';
 
 /** The most keys of a range that are fetched at once. */
 const pageKeys = 32;
@@ -18,7 +20,7 @@ export type Snapshot = {
   readonly revision: number;
   get(key: string, isChecked: boolean): Promise<string | null>;
   /** The keys of a range in order. Only those that are taken from the iterator are checked. */
-  keys(from: string, to: Uint8Array, expected: number): AsyncIterator<string, void>;
+  keys(span: KeySpan, expected: number): AsyncIterator<string, void>;
 };
 
 /** Reads through `transact`, which checks every read. */
@@ -26,10 +28,14 @@ export class TransactSnapshot implements Snapshot {
   revision = 0;
   readonly #tx: Tx;
   readonly #values = new Map<string, Promise<string | null>>();
+  readonly #bounds: RangeBounds;
+  readonly #signal: AbortSignal;
   #ranges = 0;
 
-  constructor(tx: Tx) {
+  constructor(tx: Tx, bounds: RangeBounds, signal: AbortSignal) {
     this.#tx = tx;
+    this.#bounds = bounds;
+    this.#signal = signal;
   }
 
   get comparisons(): number {
@@ -43,10 +49,17 @@ export class TransactSnapshot implements Snapshot {
     return value;
   }
 
-  async *keys(from: string, to: Uint8Array, expected: number): AsyncGenerator<string, void> {
-    this.#ranges += 1;
+  async *keys(span: KeySpan, expected: number): AsyncGenerator<string, void> {
+    const bound = await this.#bounds.of(span, this.#signal);
     const options = { keysOnly: true, pageSize: pageSizeFor(expected) };
-    for await (const entry of this.#tx.range({ from, to }, options)) yield this.#note(entry).keyText();
+    this.#ranges += 1;
+    for await (const entry of this.#tx.range({ from: span.from, to: bound ?? span.to }, options))
+      yield this.#note(entry).keyText();
+    if (bound === null) return;
+    this.#bounds.notePassed(span.prefix);
+    this.#ranges += 1;
+    for await (const entry of this.#tx.range({ from: bound, to: span.to }, options))
+      yield this.#note(entry).keyText();
   }
 
   #note<Entry extends KeyValue | null>(entry: Entry): Entry {
@@ -87,7 +100,7 @@ export class RevisionSnapshot implements Snapshot {
     return entry?.text() ?? null;
   }
 
-  async *keys(from: string, to: Uint8Array, expected: number): AsyncGenerator<string, void> {
+  async *keys({ from, to }: KeySpan, expected: number): AsyncGenerator<string, void> {
     const read: RangeRead = { from, to, keys: [] };
     this.#ranges.push(read);
     const options = { ...this.#options, keysOnly: true, pageSize: pageSizeFor(expected) };
