@@ -172,6 +172,62 @@ test('a lower retention removes more jobs than one commit can', async (context) 
   assert.equal(await queue.getCompletedCount(), 3);
 });
 
+test('due jobs with large statuses are promoted in several commits', async (context) => {
+  const { queue, claim } = open(context);
+  const opts = { attempts: 2, backoff: hourMs };
+  await queue.addBulk(Array.from({ length: 16 }, () => ({ name: 'job', data: {}, opts })));
+  for (let count = 0; count < 16; count += 1) {
+    const job = await claim();
+    await job.updateProgress({ text: 'p'.repeat(60_000) });
+    await job.moveToFailed(new Error('ж'.repeat(16_000)), 'token');
+  }
+  const later = Date.now() + 2 * hourMs;
+  context.mock.method(Date, 'now', () => later);
+  assert.equal((await claim()).id, '1');
+  assert.deepEqual(await queue.getJobCounts('delayed', 'waiting'), { delayed: 0, waiting: 15 });
+});
+
+test('a result at the limit may be full of quotes, also that of a child', async (context) => {
+  const { name, flows, claim } = open(context);
+  const { job } = await flows.add(flowOf(name, 1));
+  const result = '"'.repeat(200_000);
+  await (await claim()).moveToCompleted(result, 'token', false);
+  assert.deepEqual(Object.values(await job.getChildrenValues()), [result]);
+});
+
+test('a step may depend on hundreds of keys, as with long logs and deep flows', async (context) => {
+  const { name, queue, flows, claim, keys } = open(context);
+  const jobs = await queue.addBulk(Array.from({ length: 25 }, () => ({ name: 'job', data: {} })));
+  for (const [index, job] of jobs.entries()) {
+    await Promise.all(Array.from({ length: index % 5 === 4 ? 20 : 10 }, async () => job.log('line')));
+    await (await claim()).moveToCompleted('', 'token', false);
+  }
+  await queue.add('job', {}, { removeOnComplete: 10 });
+  await (await claim()).moveToCompleted('', 'token', false);
+  await queue.clean(-hourMs, 0);
+  const chain = (depth: number): newest.FlowJob => ({
+    name: 'step',
+    queueName: name,
+    ...(depth > 1 && { children: [chain(depth - 1)] }),
+  });
+  await (await flows.add(chain(100))).job.remove();
+  await flows.add(chain(100));
+  await queue.drain();
+  assert.deepEqual(await keys(), ['counters', 'meta']);
+});
+
+test('promoteJobs leaves a job that is delayed during the call', async (context) => {
+  const { queue, claim } = open(context);
+  const opts = { delay: hourMs, attempts: 2, backoff: 2 * hourMs };
+  await queue.addBulk(Array.from({ length: 600 }, () => ({ name: 'job', data: {}, opts })));
+  const promoting = queue.promoteJobs();
+  let job;
+  while ((job = await claim()) === undefined);
+  await job.moveToFailed(new Error('once'), 'token');
+  await promoting;
+  assert.deepEqual(await queue.getJobCounts('delayed', 'waiting'), { delayed: 1, waiting: 599 });
+});
+
 test('events are trimmed to about their length, and a reader resumes after a compaction', async (context) => {
   await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-bullmq-'));
   await using member = await openMember({ dataDir: directory.path, engine: 'memory' });

@@ -27,7 +27,7 @@ import * as settings from './operations/settings.ts';
 import { stateOf, unprocessedTree } from './queries.ts';
 import type { Queues } from './queues.ts';
 import { numberOf, textOf } from './store/given.ts';
-import { type FinishedState, QueueKeys } from './store/layout.ts';
+import { type Counters, type FinishedState, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
 import type { Operation } from './store/queue-transaction.ts';
 import { WorkingBackend } from './working-backend.ts';
@@ -174,7 +174,6 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     _count?: number,
     time = Date.now(),
   ): Promise<number> {
-    // All steps share one time, so that a job which fails again is not retried again.
     await this.#sweep({ state, left: Infinity }, (position) =>
       changes.requeueStep(this.queue, position, time),
     );
@@ -182,8 +181,9 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   async promoteJobs(): Promise<number> {
+    const counters = await this.read(async (reader) => reader.json<Counters>(this.queue.counters));
     await this.#sweep({ state: 'delayed', left: Infinity }, (position) =>
-      changes.requeueStep(this.queue, position, Infinity),
+      changes.requeueStep(this.queue, position, counters?.position ?? 0),
     );
     return 0;
   }

@@ -1,5 +1,12 @@
 import type { QuorateClient } from '@quorate/client';
-import { type JobRecord, nameIn, QueueKeys, states, type Status } from '../bullmq/store/layout.ts';
+import {
+  type JobRecord,
+  nameIn,
+  parseEvents,
+  QueueKeys,
+  states,
+  type Status,
+} from '../bullmq/store/layout.ts';
 
 /** The data of an audited job. The jobs of one flow share `unit`, and `size` is their number. */
 export type Tagged = { readonly unit: string; readonly size: number; readonly part: number };
@@ -54,7 +61,7 @@ export class QueueAudit {
     if (this.#active.size > this.#limits.concurrency) this.#report('concurrency', [...this.#active].join());
     if (this.#active.size === this.#limits.concurrency) this.reached.concurrency += 1;
     for (const [, value] of below(this.#keys.events)) {
-      const events = JSON.parse(value || '[]') as { event: string; jobId?: string }[];
+      const events = parseEvents(value).map((fields) => Object.fromEntries(fields));
       for (const [index, { event, jobId = '' }] of events.entries())
         this.events.push(`${this.revision}-${index} ${event} ${jobId}`);
     }

@@ -1,7 +1,7 @@
 import { type KeyValue, operation, QuorateError } from '@quorate/client';
-import { nested } from '../runner/commit.ts';
+import { nested } from '../runner/checked-commit.ts';
 import { isPassing, pause, pauseAfter } from '../runner/outages.ts';
-import { eventCountIn, type QueueEvent } from '../store/layout.ts';
+import { eventCountIn, parseEvents } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 
 /** The most keys that are read at once to catch up. Each page costs the member a pass over all keys for events. */
@@ -115,12 +115,8 @@ export class EventStream {
 }
 
 function entriesAfter(position: Position, entry: KeyValue): StreamEntry[] {
-  const events = JSON.parse(entry.text() || '[]') as QueueEvent[];
-  const entries = events.map(
-    (event, index): StreamEntry => [
-      `${entry.modRevision}-${index}`,
-      Object.entries(event).flat().map(String),
-    ],
+  const entries = parseEvents(entry.text()).map(
+    (fields, index): StreamEntry => [`${entry.modRevision}-${index}`, fields.flat()],
   );
   return entry.modRevision > position.revision ? entries : entries.slice(position.index + 1);
 }

@@ -1,6 +1,12 @@
 // Changes to jobs that need no claim.
 import type { RetryOptions } from 'bullmq';
-import { type FinishedState, numberIn, type QueueKeys, type Status } from '../store/layout.ts';
+import {
+  type FinishedState,
+  numberIn,
+  positionOfDelayed,
+  type QueueKeys,
+  type Status,
+} from '../store/layout.ts';
 import { checkSize } from '../store/limits.ts';
 import type { Operation } from '../store/queue-transaction.ts';
 import { moveToDelayed, moveToReady, promote } from './enqueue.ts';
@@ -124,18 +130,19 @@ export function retryFinished(
   });
 }
 
-/** One step of `retryJobs` or `promoteJobs`, for the jobs up to `time`. As with Redis, these calls ignore priorities. */
-export function requeueStep(keys: QueueKeys, position: Sweep, time: number): Operation<Swept> {
+/**
+ * One step of `retryJobs` or `promoteJobs`. As with Redis, these calls ignore priorities. `last` is the latest time of a
+ * finished job, or the latest position of a delayed one, so that no job is taken again after it has run.
+ */
+export function requeueStep(keys: QueueKeys, position: Sweep, last: number): Operation<Swept> {
   const requeue = async (job: Job): Promise<void> => {
     const isFinished = job.status.state !== 'delayed';
     if (isFinished) await reportRetry(job);
     moveToReady(job, await job.queue.readySlot(0, false), isFinished ? unfinished(job.status) : {});
   };
-  return {
-    reads: 100,
-    run: async (tx) =>
-      sweep(new JobTable(tx, keys), position, (_, entry) => numberIn(entry) <= time || 'end', requeue),
-  };
+  const choose = ({ status }: Job, entry: string): boolean | 'end' =>
+    status.state === 'delayed' ? positionOfDelayed(status) <= last : numberIn(entry) <= last || 'end';
+  return { reads: 100, run: async (tx) => sweep(new JobTable(tx, keys), position, choose, requeue) };
 }
 
 /** Resolves to false if the parent was not waiting for this child. */

@@ -22,7 +22,7 @@ export type Next = [job: JobJson | null, id: string | 0, limitedMs: number, dueA
 /** Orders the claims of one millisecond. */
 let claims = 0;
 
-/** Resolves to null if more due jobs must be promoted first, unless `mustDecide` is set. */
+/** Resolves to null if it must be repeated, as when more due jobs must be promoted first and `mustDecide` is not set. */
 export function claimJob(keys: QueueKeys, claimant: Claimant, mustDecide: boolean): Operation<Next | null> {
   return {
     reads: 2,
@@ -55,6 +55,7 @@ export async function claim(queue: JobTable, claimant: Claimant, mustDecide: boo
   const { tx } = queue;
   const meta = await queue.meta();
   const dueAt = await promoteDue(queue);
+  if (!tx.isSmall) return null;
   const limit = {
     max: Number(meta.fields['max'] ?? claimant.limiter?.max),
     duration: Number(meta.fields['duration'] ?? claimant.limiter?.duration),
@@ -113,6 +114,7 @@ export async function promoteDue(queue: JobTable): Promise<number> {
     }
     await Promise.all(due.map(async (entry) => queue.prefetch(nameIn(entry))));
     for (const entry of due) {
+      if (!queue.tx.isSmall) return numberIn(entry);
       const job = await queue.loadEntry(entry);
       if (job !== null) await promote(job);
     }

@@ -110,7 +110,7 @@ async function end(job: Job, { state, token, changes, retention, attemptsMax }: 
     queue.update(job, { ...changes, ...cleared, state, order: digits(finishedOn), finishedOn, attemptsMade });
     hasExcess = await removeExcess(queue, state, retention);
   }
-  const detail = state === 'completed' ? { returnvalue: JSON.stringify(returnvalue) } : { failedReason };
+  const detail = state === 'completed' ? { returnvalue: [returnvalue] as const } : { failedReason };
   queue.emit(state, { jobId: id, ...detail, prev: 'active' });
   if (state === 'failed' && attemptsMade >= attemptsMax)
     queue.emit('retries-exhausted', { jobId: id, attemptsMade });

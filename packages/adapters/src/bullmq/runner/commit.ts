@@ -8,13 +8,11 @@ import {
 import { parseMeta, type QueueKeys } from '../store/layout.ts';
 import { commitMaxBytes } from '../store/limits.ts';
 import type { Operation } from '../store/queue-transaction.ts';
+import { commitIf } from './checked-commit.ts';
 import { Draft, type Write } from './draft.ts';
 import type { RangeBounds } from './range-bounds.ts';
 import { RevisionSnapshot, type Snapshot, TransactSnapshot } from './snapshots.ts';
 
-/** A nested transaction may have as many operations as the lists around it leave of 128: here 100 + 3 × 8. */
-const largeComparisonsMax = 100;
-const nestedOperations = 8;
 const largeAttemptsMax = 100;
 
 /** A commit that was sent, and the outcomes of the batch's first operations if it takes effect. */
@@ -90,7 +88,7 @@ async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean)
   parseMeta(queue, await meta);
   const outcomes: PromiseSettledResult<unknown>[] = [];
   for (const each of operations) {
-    const rollBack = draft.savepoint();
+    const rollBack = draft.beginOperation();
     const [outcome] = await Promise.allSettled([each.run(draft)]);
     if (draft.failure !== null) throw draft.failure.error;
     if (outcome.status === 'rejected') rollBack();
@@ -145,36 +143,20 @@ async function tryLarge(batch: Batch): Promise<Attempt | null> {
   });
   if (attempt === null || attempt.draft.isEmpty) return attempt;
   const { draft } = attempt;
-  const hint = 'Split the flow, or give its jobs less data. About 1,000 small jobs fit.';
+  const hint = 'Give the jobs less data, or split the flow. About 1,000 small jobs fit.';
   if (draft.bytes > commitMaxBytes) {
     const message = `this call must be one commit, whose limit is ${commitMaxBytes / 1024} KiB, but it needs ${draft.bytes} bytes`;
     throw new QuorateError('request-too-large', message, { hint });
-  }
-  if (snapshot.comparisons > largeComparisonsMax) {
-    const message = `this call must be one commit, which can depend on ${largeComparisonsMax} stored keys, but it depends on ${snapshot.comparisons}`;
-    throw new QuorateError('too-many-operations', message, {
-      hint: 'Change fewer existing jobs in one call.',
-    });
   }
   const writes = [
     ...draft.writes().map(toOperation),
     ...draft.deletedPrefixes.map((prefix) => operation.deleteRange({ prefix })),
   ];
-  const transaction = client.transaction().if(...snapshot.conditions());
-  const { succeeded } = await transaction.then(...nested(writes)).commit({ signal });
-  return succeeded ? attempt : null;
+  const committed = await commitIf(client, snapshot.conditions(), writes, { key: queue.meta, signal });
+  return committed === null ? null : attempt;
 }
 
 function toOperation({ key, value, ttlSeconds }: Write): StoreOperation {
   if (value === null) return operation.delete(key);
   return operation.put(key, value, ttlSeconds === undefined ? {} : { ttlSeconds });
-}
-
-/** Groups operations into nested transactions until one list takes them. */
-export function nested(operations: readonly StoreOperation[]): readonly StoreOperation[] {
-  if (operations.length <= largeComparisonsMax) return operations;
-  const groups: StoreOperation[] = [];
-  for (let start = 0; start < operations.length; start += nestedOperations)
-    groups.push(operation.transaction({ success: operations.slice(start, start + nestedOperations) }));
-  return nested(groups);
 }

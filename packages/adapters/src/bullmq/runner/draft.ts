@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { transactionOperationsMax } from '@quorate/client';
-import { eventsName, type QueueEvent, type QueueKeys } from '../store/layout.ts';
+import { eventsName, formatEvent, type QueueEvent, type QueueKeys } from '../store/layout.ts';
 import { commitMaxBytes } from '../store/limits.ts';
 import type { QueueTransaction } from '../store/queue-transaction.ts';
 import { isBefore, spanOf } from './key-span.ts';
@@ -8,6 +8,8 @@ import type { Snapshot } from './snapshots.ts';
 
 /** One more job of an operation without a bound must fit into what is left beyond this. */
 const stepMax = 96;
+/** An operation that has written less can still rewrite two statuses of the largest size. */
+const smallOperationBytes = 256 * 1024;
 /** What a write adds to a request besides its key and value. */
 const writeOverheadBytes = 24;
 /** Up to this many keys are deleted one by one. More need a large commit, which can delete a range. */
@@ -54,6 +56,7 @@ export class Draft implements QueueTransaction {
   readonly #counts = new Map<string, Promise<number>>();
   readonly #undo: (() => void)[] = [];
   #bytes = 0;
+  #bytesBeforeOperation = 0;
 
   constructor(options: DraftOptions) {
     this.#options = options;
@@ -61,8 +64,12 @@ export class Draft implements QueueTransaction {
 
   get hasRoom(): boolean {
     const used = Math.max(this.#options.snapshot.comparisons, this.#writes.size + this.#events.size);
-    const isSmall = used <= stepMax && this.#bytes < commitMaxBytes / 2 && this.deletedPrefixes.length === 0;
-    return isSmall || this.isEmpty;
+    const fits = used <= stepMax && this.#bytes < commitMaxBytes / 2 && this.deletedPrefixes.length === 0;
+    return fits || this.isEmpty;
+  }
+
+  get isSmall(): boolean {
+    return this.#bytes - this.#bytesBeforeOperation < smallOperationBytes;
   }
 
   get bytes(): number {
@@ -156,7 +163,7 @@ export class Draft implements QueueTransaction {
 
   emit(queue: QueueKeys, event: QueueEvent): void {
     if (this.#options.onlyDeletes) return;
-    const text = JSON.stringify(event);
+    const text = formatEvent(event);
     const events = this.#events.get(queue.root) ?? { queue, texts: [] };
     const bytes = Buffer.byteLength(text) + 1;
     this.#events.set(queue.root, events);
@@ -170,19 +177,17 @@ export class Draft implements QueueTransaction {
   }
 
   async tryPart(part: () => Promise<void>): Promise<boolean> {
-    const rollBack = this.savepoint();
+    const rollBack = this.#savepoint();
     await part();
     if (!this.#options.onlyDeletes || this.writes().every(({ value }) => value === null)) return true;
     rollBack();
     return false;
   }
 
-  /** Returns a function that takes back all later writes and events. */
-  savepoint(): () => void {
-    const { length } = this.#undo;
-    return () => {
-      while (this.#undo.length > length) this.#undo.pop()?.();
-    };
+  /** Returns a function that takes back the operation's writes and events. */
+  beginOperation(): () => void {
+    this.#bytesBeforeOperation = this.#bytes;
+    return this.#savepoint();
   }
 
   /** Each queue with events, and their number. */
@@ -200,6 +205,13 @@ export class Draft implements QueueTransaction {
     if (receiptIn !== null && !this.isEmpty && !this.#events.has(receiptIn.root))
       writes.push(this.#eventsWrite(receiptIn));
     return writes;
+  }
+
+  #savepoint(): () => void {
+    const { length } = this.#undo;
+    return () => {
+      while (this.#undo.length > length) this.#undo.pop()?.();
+    };
   }
 
   #eventsWrite(queue: QueueKeys): Write {

@@ -99,8 +99,16 @@ export type Metrics = {
   readonly length: number;
 };
 
-/** An event has BullMQ's fields, with its name in `event`. */
-export type QueueEvent = Readonly<Record<string, string | number>>;
+/** An event has BullMQ's fields, with its name in `event`. `[value]` stands for the JSON of the value, which then needs no escapes. */
+export type QueueEvent = Readonly<Record<string, string | number | readonly [unknown]>>;
+
+/** The events that every job has are stored as lists of their values. These are the names of the values. */
+const eventFields: ReadonlyMap<unknown, readonly string[]> = new Map([
+  ['added', ['event', 'jobId', 'name']],
+  ['waiting', ['event', 'jobId', 'prev']],
+  ['active', ['event', 'jobId', 'prev']],
+  ['completed', ['event', 'jobId', 'returnvalue', 'prev']],
+]);
 
 /** The states from which a job becomes active share a folder, so that one watch wakes a worker. */
 const queuedStates: ReadonlySet<State> = new Set(['waiting', 'prioritized', 'delayed']);
@@ -218,6 +226,11 @@ export function numberIn(key: string): number {
   return Number.parseInt(key.slice(key.lastIndexOf('/', end - 1) + 1, end), 10);
 }
 
+/** The position that a delayed job got when it was delayed. */
+export function positionOfDelayed({ order }: Status): number {
+  return Number(order.slice(order.indexOf('-') + 1));
+}
+
 /** Writes a number so that keys sort by it. Numbers outside of the range sort first or last. */
 export function digits(number: number, width = 16): string {
   const max = Math.min(10 ** width - 1, Number.MAX_SAFE_INTEGER);
@@ -235,6 +248,24 @@ export function eventsName(commitId: string, count: number): string {
 
 export function eventCountIn(key: string): number {
   return Number(key.slice(key.lastIndexOf('-') + 1));
+}
+
+export function formatEvent(event: QueueEvent): string {
+  const names = eventFields.get(event['event']);
+  const given = Object.entries(event).filter(([, value]) => value !== undefined);
+  const isList = names !== undefined && given.every(([name], index) => name === names[index]);
+  return JSON.stringify(isList ? given.map(([, value]) => value) : event);
+}
+
+/** The events in the value of a key, each with the names and texts of its fields. */
+export function parseEvents(text: string): [name: string, text: string][][] {
+  const textOfField = (value: unknown): string =>
+    Array.isArray(value) ? JSON.stringify(value[0]) : String(value);
+  return (JSON.parse(text || '[]') as (QueueEvent | unknown[])[]).map((event) =>
+    Array.isArray(event)
+      ? event.map((value, index) => [eventFields.get(event[0])?.[index] ?? '', textOfField(value)])
+      : Object.entries(event).map(([name, value]) => [name, textOfField(value)]),
+  );
 }
 
 /** Parses a queue's `meta`. Throws if a later release has changed the queue's layout. */

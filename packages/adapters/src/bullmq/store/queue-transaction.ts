@@ -9,9 +9,11 @@ export type QueueTransaction = {
   readonly now: number;
   /** False if the commit is nearly full. An operation without a bound then ends its step. An empty commit always has room. */
   readonly hasRoom: boolean;
+  /** False once this operation has written so many bytes that optional work could make it too large for any commit. */
+  readonly isSmall: boolean;
   /** The commit fails and the operation runs again if another writer changes the key. */
   get(key: string): Promise<string | null>;
-  /** Like `get`, but a large commit does not check the key, because it can check only a few. */
+  /** Like `get`, but a large commit does not check the key, so the caller must guard it by another. */
   peek(key: string): Promise<string | null>;
   /** The first keys with a prefix, in order, from the key `from` on. The commit checks that part of the range. */
   first(prefix: string, limit: number, from?: string): Promise<readonly string[]>;
