@@ -5,6 +5,7 @@
 export const costlyFiles: readonly string[] = [
   'packages/adapters/src/adapter-options.test.ts',
   'packages/adapters/src/bullmq.test.ts',
+  'packages/adapters/src/bullmq-cache.test.ts',
   'packages/adapters/src/express-rate-limit.test.ts',
   'packages/adapters/src/keyv.test.ts',
   'packages/adapters/src/reservation.test.ts',

@@ -1,9 +1,12 @@
 import type { QuorateClient } from '@quorate/client';
 import { trimEvents } from './background/events.ts';
 import { applyRetention, type Retention } from './operations/retention.ts';
+import type { LaneMemory } from './runner/commit.ts';
+import { Contention } from './runner/contention.ts';
 import { type Call, Lane } from './runner/lane.ts';
 import { isPassing, withinTime } from './runner/outages.ts';
 import { RangeBounds } from './runner/range-bounds.ts';
+import { ReadCache } from './runner/read-cache.ts';
 import { RecentMap } from './runner/recent-map.ts';
 import type { FinishedState, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
@@ -24,7 +27,7 @@ export class Queues {
   readonly client: QuorateClient;
   readonly #timeoutMs: number;
   readonly #lanes = new Map<string, Lane>();
-  readonly #bounds = new RecentMap<RangeBounds>(rememberedLanesMax);
+  readonly #memories = new RecentMap<LaneMemory>(rememberedLanesMax);
   /** The running cleanups, by queue and then by kind. */
   readonly #cleanups = new Map<string, Map<string, Promise<void>>>();
 
@@ -40,7 +43,11 @@ export class Queues {
       new Lane({
         client: this.client,
         queue,
-        bounds: this.#bounds.obtain(name, () => new RangeBounds(this.client)),
+        memory: this.#memories.obtain(name, () => ({
+          bounds: new RangeBounds(this.client),
+          cache: new ReadCache(queue),
+          contention: new Contention(),
+        })),
         timeoutMs: role === 'worker' ? null : this.#timeoutMs,
         onEvents: (keys, count) => this.noteEvents(keys, count),
         onIdle: () => this.#lanes.delete(name),

@@ -8,9 +8,12 @@ import {
 import { parseMeta, type QueueKeys } from '../store/layout.ts';
 import { commitMaxBytes } from '../store/limits.ts';
 import type { Operation } from '../store/queue-transaction.ts';
+import { BeyondHead, CachedSnapshot } from './cached-snapshot.ts';
 import { commitIf } from './checked-commit.ts';
+import type { Contention } from './contention.ts';
 import { Draft, type Write } from './draft.ts';
 import type { RangeBounds } from './range-bounds.ts';
+import type { ReadCache } from './read-cache.ts';
 import { RevisionSnapshot, type Snapshot, TransactSnapshot } from './snapshots.ts';
 
 const largeAttemptsMax = 100;
@@ -23,10 +26,16 @@ export type Attempt = {
   readonly revision: number;
 };
 
-export type Batch = {
+/** What a lane has learned from its commits. It makes the next ones faster, and changes no result. */
+export type LaneMemory = {
+  readonly bounds: RangeBounds;
+  readonly cache: ReadCache;
+  readonly contention: Contention;
+};
+
+export type Batch = LaneMemory & {
   readonly client: QuorateClient;
   readonly queue: QueueKeys;
-  readonly bounds: RangeBounds;
   readonly operations: readonly Operation<unknown>[];
   readonly signal: AbortSignal;
   readonly needsReceipt: boolean;
@@ -47,17 +56,60 @@ class Overflow extends Error {
 
 /** Commits as many of the operations as fit, and at least one. Rejects with the client's error. */
 export async function commitBatch(batch: Batch): Promise<Attempt> {
-  // A lane gives such an operation a batch of its own.
-  if ((batch.operations[0]?.reads ?? 0) > transactionOperationsMax) return commitLarge(batch);
   try {
-    return await batch.client.transact(
+    return (batch.contention.mayUseCache ? await tryCached(batch) : null) ?? (await commitInTurn(batch));
+  } catch (error) {
+    forget(batch, 'unchecked');
+    throw error;
+  }
+}
+
+/** The cache may be outdated after such an end. */
+function forget({ cache, contention }: LaneMemory, end: 'conflict' | 'unchecked'): void {
+  cache.clear();
+  contention.note(end);
+}
+
+/** Commits in one round trip if the cache has all reads. Resolves to null if nothing was committed, and so nothing was checked. */
+async function tryCached(batch: Batch): Promise<Attempt | null> {
+  const { client, queue, signal } = batch;
+  if (needsLargeCommit(batch)) return null;
+  const snapshot = new CachedSnapshot(batch);
+  const attempt = await runOperations(batch, snapshot, false).catch((error: unknown) => {
+    if (error instanceof Overflow || error instanceof BeyondHead) return null;
+    throw error;
+  });
+  if (attempt !== null && !attempt.draft.isEmpty) {
+    const writes = attempt.draft.writes();
+    const conditions = snapshot.checks.conditions();
+    const revision = await commitIf(client, conditions, writes.map(toOperation), { key: queue.meta, signal });
+    if (revision !== null) {
+      batch.cache.apply(writes, revision);
+      batch.contention.note('cached');
+      return attempt;
+    }
+  }
+  forget(batch, 'unchecked');
+  return null;
+}
+
+async function commitInTurn(batch: Batch): Promise<Attempt> {
+  if (needsLargeCommit(batch)) return commitLarge(batch);
+  let [runs, writes] = [0, [] as readonly Write[]];
+  try {
+    const committed = await batch.client.transact(
       async (tx) => {
+        runs += 1;
+        // A transaction gets a turn only by a conflict, and one operation is enough for that.
+        const isProbe = runs === 1 && batch.contention.expectsConflict;
+        const part = isProbe ? { ...batch, operations: batch.operations.slice(0, 1) } : batch;
         const attempt = await runOperations(
-          batch,
+          part,
           new TransactSnapshot(tx, batch.bounds, batch.signal),
           false,
         );
-        for (const { key, value, ttlSeconds } of attempt.draft.writes()) {
+        writes = attempt.draft.writes();
+        for (const { key, value, ttlSeconds } of writes) {
           if (value === null) tx.delete(key);
           else tx.put(key, value, ttlSeconds === undefined ? {} : { ttlSeconds });
         }
@@ -65,12 +117,23 @@ export async function commitBatch(batch: Batch): Promise<Attempt> {
       },
       { signal: batch.signal, label: 'bullmq' },
     );
+    if (runs > 1 || writes.length === 0) forget(batch, runs > 1 ? 'conflict' : 'unchecked');
+    else {
+      batch.cache.apply(writes, null);
+      batch.contention.note('calm');
+    }
+    return committed;
   } catch (error) {
     if (!(error instanceof Overflow)) throw error;
     const operations = batch.operations.slice(0, Math.max(1, error.fitting));
     const isAlone = error.fitting === 0 && batch.operations.length === 1;
-    return (isAlone ? commitLarge : commitBatch)({ ...batch, operations });
+    return (isAlone ? commitLarge : commitInTurn)({ ...batch, operations });
   }
+}
+
+/** A lane gives such an operation a batch of its own. */
+function needsLargeCommit({ operations }: Batch): boolean {
+  return (operations[0]?.reads ?? 0) > transactionOperationsMax;
 }
 
 async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean): Promise<Attempt> {
@@ -116,6 +179,7 @@ async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean)
  */
 async function commitLarge(batch: Batch): Promise<Attempt> {
   const { client, queue, signal } = batch;
+  forget(batch, 'unchecked');
   for (let attempts = 0; attempts < largeAttemptsMax; attempts += 1) {
     const committed = await client.transact(
       async (tx) => {
@@ -152,7 +216,7 @@ async function tryLarge(batch: Batch): Promise<Attempt | null> {
     ...draft.writes().map(toOperation),
     ...draft.deletedPrefixes.map((prefix) => operation.deleteRange({ prefix })),
   ];
-  const committed = await commitIf(client, snapshot.conditions(), writes, { key: queue.meta, signal });
+  const committed = await commitIf(client, snapshot.checks.conditions(), writes, { key: queue.meta, signal });
   return committed === null ? null : attempt;
 }
 

@@ -2,9 +2,8 @@ import { setImmediate as immediate, setTimeout as sleep } from 'node:timers/prom
 import { type QuorateClient, QuorateError } from '@quorate/client';
 import type { QueueKeys } from '../store/layout.ts';
 import type { Operation } from '../store/queue-transaction.ts';
-import { type Attempt, type Batch, commitBatch } from './commit.ts';
+import { type Attempt, type Batch, commitBatch, type LaneMemory } from './commit.ts';
 import { isPassing, pauseAfter, throughOutages, withinTime } from './outages.ts';
-import type { RangeBounds } from './range-bounds.ts';
 import { hasCommitted } from './receipts.ts';
 
 /** A batch takes no more operations than could fit, and leaves room for reads that they do not expect. */
@@ -15,7 +14,7 @@ const pendingMax = 250_000;
 export type LaneOptions = {
   readonly client: QuorateClient;
   readonly queue: QueueKeys;
-  readonly bounds: RangeBounds;
+  readonly memory: LaneMemory;
   /** How long a producer's batch may take. Null for the lane of workers, which waits through outages. */
   readonly timeoutMs: number | null;
   onEvents(queue: QueueKeys, count: number): void;
@@ -114,12 +113,12 @@ export class Lane {
   }
 
   async #commit(calls: readonly Pending[], ending: AbortSignal): Promise<Attempt> {
-    const { client, queue, bounds, timeoutMs } = this.#options;
+    const { client, queue, memory, timeoutMs } = this.#options;
     let last = null as Attempt | null;
     const batch: Omit<Batch, 'signal'> = {
       client,
       queue,
-      bounds,
+      ...memory,
       operations: calls.map(({ operation }) => operation),
       needsReceipt: timeoutMs === null,
       onlyDeletes: calls[0]?.onlyDeletes === true,

@@ -1,20 +1,15 @@
-import {
-  type CallOptions,
-  compare,
-  type Comparison,
-  type KeyValue,
-  type QuorateClient,
-  type Tx,
-} from '@quorate/client';
+import type { CallOptions, KeyValue, QuorateClient, Tx } from '@quorate/client';
+import { KeyReader } from './key-reader.ts';
 import type { KeySpan } from './key-span.ts';
 import type { RangeBounds } from './range-bounds.ts';
+import { ReadChecks } from './read-checks.ts';
 
 /** The most keys of a range that are fetched at once. */
 const pageKeys = 32;
 
 /** Where a draft reads the stored state. */
 export type Snapshot = {
-  /** How many comparisons the commit needs for the reads so far. */
+  /** How many comparisons `transact` needs for the reads so far. */
   readonly comparisons: number;
   /** A revision before the commit. */
   readonly revision: number;
@@ -68,73 +63,38 @@ export class TransactSnapshot implements Snapshot {
   }
 }
 
-type RangeRead = { readonly from: string; to: Uint8Array; readonly keys: string[] };
-
-/** Reads at one revision without `transact`, and collects the comparisons for a large commit. */
+/** Reads at one revision without `transact`, and collects the checks for a large commit. */
 export class RevisionSnapshot implements Snapshot {
   readonly revision: number;
+  readonly checks = new ReadChecks();
   readonly #client: QuorateClient;
   readonly #options: CallOptions & { readonly revision: number };
-  readonly #entries = new Map<string, Promise<KeyValue | null>>();
-  /** The `modRevision` of each checked key, or 0 for a missing one. */
-  readonly #checked = new Map<string, number>();
-  readonly #ranges: RangeRead[] = [];
-  /** The keys that the next request will read. */
-  #wanted: { readonly keys: string[]; readonly entries: Promise<(KeyValue | null)[]> } | null = null;
+  readonly #reader: KeyReader;
 
   constructor(client: QuorateClient, revision: number, signal: AbortSignal) {
     this.#client = client;
     this.revision = revision;
     this.#options = { revision, signal };
+    this.#reader = new KeyReader(client, this.#options);
   }
 
   get comparisons(): number {
-    return this.#ranges.reduce((sum, { keys }) => sum + 1 + keys.length, this.#checked.size);
+    return this.checks.count;
   }
 
   async get(key: string, isChecked: boolean): Promise<string | null> {
-    const read = this.#entries.get(key) ?? this.#fetch(key);
-    this.#entries.set(key, read);
-    const entry = await read;
-    if (isChecked) this.#checked.set(key, entry?.modRevision ?? 0);
+    const entry = await this.#reader.get(key);
+    if (isChecked) this.checks.addKey(key, entry?.modRevision ?? 0);
     return entry?.text() ?? null;
   }
 
-  async *keys({ from, to }: KeySpan, expected: number): AsyncGenerator<string, void> {
-    const read: RangeRead = { from, to, keys: [] };
-    this.#ranges.push(read);
+  keys(span: KeySpan, expected: number): AsyncIterator<string, void> {
+    return this.checks.range(span, this.revision, this.#stored(span, expected));
+  }
+
+  async *#stored({ from, to }: KeySpan, expected: number): AsyncGenerator<string, void> {
     const options = { ...this.#options, keysOnly: true, pageSize: pageSizeFor(expected) };
-    for await (const entry of this.#client.range({ from, to }, options)) {
-      read.keys.push(entry.keyText());
-      read.to = Buffer.from(`${entry.keyText()}\0`);
-      yield entry.keyText();
-    }
-    read.to = to;
-  }
-
-  /** These hold while everything that was checked is unchanged. */
-  conditions(): Comparison[] {
-    return [
-      ...Array.from(this.#checked, ([key, revision]) => compare(key, 'modRevision', '=', revision)),
-      ...this.#ranges.flatMap(({ from, to, keys }) => [
-        compare({ from, to }, 'modRevision', '<', this.revision + 1),
-        ...keys.map((key) => compare(key, 'version', '>', 0)),
-      ]),
-    ];
-  }
-
-  /** Keys that are asked for together share requests. One request for each would crowd out the client's other calls. */
-  async #fetch(key: string): Promise<KeyValue | null> {
-    const keys: string[] = [];
-    const wanted = (this.#wanted ??= {
-      keys,
-      entries: Promise.resolve().then(async () => {
-        this.#wanted = null;
-        return this.#client.getMany(keys, { ...this.#options, chunked: true });
-      }),
-    });
-    const index = wanted.keys.push(key) - 1;
-    return (await wanted.entries)[index] ?? null;
+    for await (const entry of this.#client.range({ from, to }, options)) yield entry.keyText();
   }
 }
 

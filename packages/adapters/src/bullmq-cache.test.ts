@@ -1,0 +1,98 @@
+// A worker or producer that is alone commits from its cache. These tests change the queue behind its back.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { test, type TestContext } from 'node:test';
+import { QuorateClient } from '@quorate/client';
+import { type Job, Queue, Worker } from 'bullmq';
+import { quorateBackend } from './bullmq.ts';
+import { startMember } from './testing/test-member.ts';
+
+const client = await startMember('shop/');
+const options = { connection: {}, lockDuration: 3_600_000 };
+const factory = () => quorateBackend({ client, timeoutMs: 600_000 });
+
+/** A worker whose next commit goes by its cache, and a queue object with lanes of its own. */
+async function warmWorker(context: TestContext, { count = 100, priority = 0 } = {}) {
+  const name = `queue-${randomUUID()}`;
+  const queue = new Queue(name, options, factory());
+  const worker = new Worker(name, null, options, factory());
+  context.after(async () => Promise.all([queue.close(), worker.close()]));
+  const opts = { removeOnComplete: true, priority };
+  await queue.addBulk(Array.from({ length: count }, () => ({ name: 'job', data: 'first', opts })));
+  const claim = async () => worker.getNextJob('token', { block: false });
+  const transact = context.mock.method(QuorateClient.prototype, 'transact');
+  let held = await claim();
+  for (let cached = 0; cached < 3; ) {
+    const before = transact.mock.callCount();
+    await held.moveToCompleted('', 'token', false);
+    held = await claim();
+    cached = transact.mock.callCount() === before ? cached + 1 : 0;
+  }
+  return { name, queue, claim, held, nextId: String(Number(held.id) + 1), transact };
+}
+
+test('a cached claim sees a job that was added at the front', async (context) => {
+  const { queue, claim } = await warmWorker(context);
+  await queue.add('urgent', {}, { lifo: true });
+  assert.equal((await claim()).name, 'urgent');
+});
+
+test('a cached claim sees a job in an index that was empty', async (context) => {
+  const { queue, claim } = await warmWorker(context, { priority: 5 });
+  await queue.add('urgent', {});
+  assert.equal((await claim()).name, 'urgent');
+});
+
+test('a cached claim sees that a job was removed or changed after it was read ahead', async (context) => {
+  const removed = await warmWorker(context);
+  await removed.queue.remove(removed.nextId);
+  assert.equal(Number((await removed.claim()).id), Number(removed.nextId) + 1);
+  const changed = await warmWorker(context);
+  await ((await changed.queue.getJob(changed.nextId)) as Job).updateData('second');
+  assert.equal((await changed.claim()).data, 'second');
+});
+
+test('a cached claim sees a pause, and a cached answer without a write is not trusted', async (context) => {
+  const { queue, claim, held } = await warmWorker(context);
+  await queue.pause();
+  assert.equal(await claim(), undefined);
+  for (let count = 0; count < 10; count += 1) await held.updateProgress(count);
+  await queue.resume();
+  assert.notEqual(await claim(), undefined);
+});
+
+test('a worker cannot complete a job from its cache that it has lost', async (context) => {
+  const { queue, held } = await warmWorker(context);
+  await ((await queue.getJob(held.id ?? '')) as Job).moveToWait('token');
+  await assert.rejects(held.moveToCompleted('', 'token', false), /Missing lock/);
+});
+
+test('a lone worker keeps the order of a long queue, and seldom needs transact', async (context) => {
+  const { claim, nextId, transact } = await warmWorker(context, { count: 900 });
+  const before = transact.mock.callCount();
+  for (let id = Number(nextId); id <= 900; id += 1) assert.equal((await claim()).id, String(id));
+  assert.ok(transact.mock.callCount() - before < 90, `${transact.mock.callCount() - before} calls`);
+});
+
+test('producers with outdated caches hand out no id twice', async (context) => {
+  const name = `queue-${randomUUID()}`;
+  const queues = [new Queue(name, options, factory()), new Queue(name, options, factory())];
+  context.after(async () => Promise.all(queues.map(async (queue) => queue.close())));
+  for (let count = 0; count < 60; count += 1)
+    assert.equal((await queues[Math.floor(count / 12) % 2]?.add('job', {}))?.id, String(count + 1));
+});
+
+test('a worker that runs flat out from its cache lets a second one in', async (context) => {
+  const { name, claim } = await warmWorker(context);
+  const second = new Worker(name, null, options, factory());
+  context.after(async () => second.close());
+  let [rounds, taken] = [0, 0];
+  const runFirst = async () => {
+    for (; taken < 20 && rounds < 20_000; rounds += 1) await (await claim()).moveToWait('token');
+  };
+  const runSecond = async () => {
+    for (; taken < 20; taken += 1) await second.getNextJob('token', { block: false });
+  };
+  await Promise.all([runFirst(), runSecond()]);
+  assert.ok(rounds < 20_000, 'the second worker got its jobs only after the first had stopped');
+});

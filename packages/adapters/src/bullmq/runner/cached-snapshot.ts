@@ -1,0 +1,91 @@
+import type { QuorateClient } from '@quorate/client';
+import { KeyReader } from './key-reader.ts';
+import type { KeySpan } from './key-span.ts';
+import type { RangeBounds } from './range-bounds.ts';
+import type { Cached, Head, ReadCache } from './read-cache.ts';
+import { ReadChecks } from './read-checks.ts';
+import type { Snapshot } from './snapshots.ts';
+
+/** A head is read again when it has fewer keys than a batch may take. */
+const headKeysMin = 64;
+const headKeysMax = 192;
+
+/** Ends an attempt that needs more keys of a range than its head has. */
+export class BeyondHead extends Error {}
+
+export type CachedSource = {
+  readonly client: QuorateClient;
+  readonly cache: ReadCache;
+  readonly bounds: RangeBounds;
+  readonly signal: AbortSignal;
+};
+
+/** Reads from a lane's cache, and what that lacks at the latest revision. The reads are a snapshot only if `checks` hold. */
+export class CachedSnapshot implements Snapshot {
+  revision = 0;
+  readonly checks = new ReadChecks();
+  readonly #source: CachedSource;
+  readonly #reader: KeyReader;
+  readonly #entries = new Map<string, Promise<Cached>>();
+
+  constructor(source: CachedSource) {
+    this.#source = source;
+    this.#reader = new KeyReader(source.client, { signal: source.signal });
+  }
+
+  get comparisons(): number {
+    return this.checks.count;
+  }
+
+  async get(key: string): Promise<string | null> {
+    const entry = this.#entries.get(key) ?? this.#load(key);
+    this.#entries.set(key, entry);
+    const { text, modRevision } = await entry;
+    this.checks.addKey(key, modRevision);
+    this.revision = Math.max(this.revision, modRevision);
+    return text;
+  }
+
+  async *keys(span: KeySpan): AsyncGenerator<string, void> {
+    const { cache } = this.#source;
+    const isFromStart = span.from === span.prefix;
+    const known = isFromStart ? cache.head(span.prefix) : undefined;
+    const head = known !== undefined && isEnough(known) ? known : await this.#readHead(span);
+    if (isFromStart) cache.setHead(span.prefix, head);
+    yield* this.checks.range(span, head.revision, head.keys);
+    if (head.last !== null) throw new BeyondHead();
+  }
+
+  async #load(key: string): Promise<Cached> {
+    const { cache } = this.#source;
+    const known = cache.get(key);
+    if (known !== undefined) return known;
+    const following = cache.following(key).filter((each) => !this.#entries.has(each));
+    const reads = [key, ...following].map(async (each) => {
+      const stored = await this.#reader.get(each);
+      const entry = { text: stored?.text() ?? null, modRevision: stored?.modRevision ?? 0 };
+      cache.set(each, entry);
+      return entry;
+    });
+    for (const [index, each] of following.entries())
+      this.#entries.set(each, reads[index + 1] as Promise<Cached>);
+    return (await Promise.all(reads))[0] as Cached;
+  }
+
+  async #readHead(span: KeySpan, mayBeBounded = true): Promise<Head> {
+    const { client, bounds, signal } = this.#source;
+    const bound = mayBeBounded ? await bounds.of(span, signal) : null;
+    const options = { limit: headKeysMax, keysOnly: true, signal };
+    const page = await client.rangePage({ from: span.from, to: bound ?? span.to }, options);
+    const keys = page.items.map((entry) => entry.keyText());
+    const last = page.more ? (keys.at(-1) as string) : bound;
+    const head = { keys: new Set(keys), last, revision: page.revision };
+    if (isEnough(head)) return head;
+    bounds.notePassed(span.prefix);
+    return this.#readHead(span, false);
+  }
+}
+
+function isEnough({ keys, last }: Head): boolean {
+  return last === null || keys.size >= headKeysMin;
+}
