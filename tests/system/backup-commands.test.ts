@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, truncate } from 'node:fs/promises';
+import { readdir, readFile, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -45,6 +45,21 @@ describe('quorate backup', () => {
     const snapshotOf = async (name: string) =>
       readFile((await filesOf(join(directory.path, name, 'snapshot')))[0]);
     assert.deepEqual(await snapshotOf('a'), await snapshotOf('b'));
+  });
+
+  test('verify gives the size of the snapshots and segments', async () => {
+    const files = (await filesOf(join(directory.path, 'bucket'))).filter((file) =>
+      /\.(snapshot|segment)$/.test(file),
+    );
+    const bytes = (await Promise.all(files.map(async (file) => stat(file)))).reduce(
+      (sum, { size }) => sum + size,
+      0,
+    );
+    const { sizeBytes, chains } = await json('verify');
+    assert.deepEqual([sizeBytes, chains[0].sizeBytes], [bytes, bytes]);
+    const [listed, verified] = [await run(['list']), await run(['verify'])];
+    assert.match(verified.stdout, /\n[\d.]+ \w+ in all\n$/);
+    assert.equal(verified.stdout.split('\n').at(-2), listed.stdout.split('\n').at(-2));
   });
 
   test('an interrupted or failed restore leaves nothing, and verify names the damage', async () => {

@@ -1,5 +1,5 @@
 import type { Store } from '@quorate/kv';
-import { AlarmType, type ClusterReport, type MemberReport } from '@quorate/protocol';
+import { AlarmType, type BackupSize, type ClusterReport, type MemberReport } from '@quorate/protocol';
 import type { MemberId } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError, type ReportSource } from '@quorate/replica';
 import { isStale } from '../stale-messages.ts';
@@ -10,6 +10,8 @@ export type ClusterReportsOptions = {
   };
   /** What this member says about itself. */
   readonly own: ReportSource;
+  /** Absent without a continuous backup. */
+  readonly backupSize?: { read(): BackupSize } | undefined;
 };
 
 /** The time that a peer has to answer, in milliseconds. */
@@ -26,7 +28,7 @@ export class ClusterReports {
   }
 
   /** Asks all members at the same time. The report says who did not answer, and why. */
-  async make(samples: number, { deadlineMs, signal }: Call): Promise<ClusterReport> {
+  async make(samples: number, { deadlineMs, signal }: Call, withBackupSize = false): Promise<ClusterReport> {
     const { member } = this.#options;
     const { clusterId, memberId, configuration } = member.status();
     const latestMs = member.clock.monotonicMs() + answerMaxMs;
@@ -49,7 +51,8 @@ export class ClusterReports {
       ),
     );
     members.sort((one, other) => (one.name < other.name ? -1 : 1));
-    return { clusterId, reporter: memberId, members };
+    const backupSize = withBackupSize ? this.#options.backupSize?.read() : undefined;
+    return { clusterId, reporter: memberId, members, backupSize };
   }
 
   async #ask(id: MemberId, samples: number, call: Call): Promise<Answer> {

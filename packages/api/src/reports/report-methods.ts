@@ -15,9 +15,9 @@ export const reportMethods: readonly Method<{
     rpc: methods.cluster,
     ...describesMember,
     routes: ['/v3/quorate/reports/cluster'],
-    handle: async ({ member, reports }, { samples }, context) => {
+    handle: async ({ member, reports }, { samples, withBackupSize }, context) => {
       const { mayAdminister } = member.store.auth.rightsOf(context.author);
-      const report = await reports.make(samples, context);
+      const report = await reports.make(samples, context, withBackupSize);
       if (mayAdminister) return report;
       // The settings would tell which member checks least.
       const members = report.members.map(({ state, ...rest }) => ({

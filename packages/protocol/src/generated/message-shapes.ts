@@ -494,11 +494,19 @@ export const messageShapes: MessageShapes = {
   ],
   "quorate.v1.ClusterReportRequest": [
     {"name":"samples","property":"samples","isRepeated":false,"oneof":null,"type":"uint32"},
+    {"name":"with_backup_size","property":"withBackupSize","isRepeated":false,"oneof":null,"isOptional":true,"type":"bool"},
   ],
   "quorate.v1.ClusterReport": [
     {"name":"cluster_id","property":"clusterId","isRepeated":false,"oneof":null,"type":"uint64","js":"bigint"},
     {"name":"reporter","property":"reporter","isRepeated":false,"oneof":null,"type":"uint64","js":"bigint"},
     {"name":"members","property":"members","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.MemberReport"},
+    {"name":"backup_size","property":"backupSize","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.BackupSize"},
+  ],
+  "quorate.v1.BackupSize": [
+    {"name":"size_bytes","property":"sizeBytes","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"measured_ms","property":"measuredMs","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"is_partial","property":"isPartial","isRepeated":false,"oneof":null,"type":"bool"},
+    {"name":"problem","property":"problem","isRepeated":false,"oneof":null,"type":"string"},
   ],
   "quorate.v1.MemberReport": [
     {"name":"id","property":"id","isRepeated":false,"oneof":null,"type":"uint64","js":"bigint"},
@@ -532,6 +540,7 @@ export const messageShapes: MessageShapes = {
     {"name":"leader_priority","property":"leaderPriority","isRepeated":false,"oneof":null,"isOptional":true,"type":"int32"},
     {"name":"backup","property":"backup","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.BackupState"},
     {"name":"settings","property":"settings","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.Settings"},
+    {"name":"pid","property":"pid","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint32"},
   ],
   "quorate.v1.Settings": [
     {"name":"options","property":"options","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.Setting"},

@@ -103,10 +103,16 @@ export async function verifyBackup(url: string, options: ReadOptions, cli: Invoc
   const chains = results.map(({ chain, ...result }) => ({
     clusterId: formatId(chain.clusterId),
     chain: chain.chain,
+    sizeBytes: chain.sizeBytes,
     ...result,
   }));
   const ok = results.every(({ problems }) => problems.length === 0);
-  await cli.print(options, { ok, chains }, `${text.join('\n')}\n`);
+  const sizeBytes = chains.reduce((sum, chain) => sum + chain.sizeBytes, 0);
+  await cli.print(
+    options,
+    { ok, sizeBytes, chains },
+    `${text.join('\n')}\n${formatBytes(sizeBytes)} in all\n`,
+  );
   if (!ok) throw new CliError('the backup has problems', { isReported: true });
 }
 

@@ -1,11 +1,12 @@
 import { BackupError, BucketError, chainStartMs, clusterPrefix } from '@quorate/backup/internal';
 import { createSealer, keyIdOf, openBucket, readBackupKey } from '@quorate/backup/internal/node';
 import type { BackupMoment, BackupState } from '@quorate/protocol';
-import type { BackupOptions, BackupStatus, Logger } from '@quorate/replica';
+import type { BackupOptions, BackupStatus, Clock, Logger } from '@quorate/replica';
 import type { StoreOwner } from '@quorate/storage/internal/owner';
 import type { ContinuousBackup } from '../../configuration/continuous-backup.ts';
 import { formatDuration } from '../../configuration/duration.ts';
 import { ServerError } from '../../server-error.ts';
+import { BackupSizeMeter } from './backup-size-meter.ts';
 
 export { loadBucketCode } from '@quorate/backup/internal/node';
 
@@ -16,6 +17,8 @@ export type MemberBackup = {
   report(status: BackupStatus | null, isAgeExact: boolean): BackupState | undefined;
   /** Looks into the bucket. Empty if it has no chain of this cluster. */
   newestChain(clusterId: bigint, signal: AbortSignal): Promise<string>;
+  /** The caller stops the meter. */
+  createSizeMeter(clock: Clock): BackupSizeMeter;
 };
 
 /**
@@ -51,6 +54,7 @@ export async function openMemberBackup(
       }
       return newest;
     },
+    createSizeMeter: (clock) => new BackupSizeMeter(bucket, clock),
   };
 }
 

@@ -53,6 +53,7 @@ export class OwnState implements ReportSource {
       diskFreeBytes: disk?.freeBytes ?? 0,
       diskTotalBytes: disk?.sizeBytes ?? 0,
       memoryBytes: process.memoryUsage.rss(),
+      pid: process.pid,
       samples: [...history.latest(samples)],
       certificatesUntilMs: expiries.length === 0 ? 0 : Math.min(...expiries),
       plaintextUrls: [...this.#options.plaintextUrls],

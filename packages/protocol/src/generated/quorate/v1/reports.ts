@@ -136,22 +136,28 @@ export const RevisionSpan: MessageCodec<RevisionSpan> = {
 export type ClusterReportRequest = {
   /** How many of its latest samples each member reports. There is one for every two seconds, and at most 300. */
   samples: number;
+  /** Asks for backup_size. */
+  withBackupSize?: boolean | undefined;
 };
 
 export const ClusterReportRequest: MessageCodec<ClusterReportRequest> = {
   encode(message, writer = new BinaryWriter()) {
     if (message.samples !== 0) writer.uint32(8).uint32(message.samples);
+    if (message.withBackupSize !== undefined) writer.uint32(16).bool(message.withBackupSize);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: ClusterReportRequest = { samples: 0 };
+    const message: ClusterReportRequest = { samples: 0, withBackupSize: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
         case 8:
           message.samples = reader.uint32();
+          break;
+        case 16:
+          message.withBackupSize = reader.bool();
           break;
         default:
           reader.skip(tag);
@@ -163,6 +169,7 @@ export const ClusterReportRequest: MessageCodec<ClusterReportRequest> = {
   create(base = {}) {
     return {
       samples: base.samples ?? 0,
+      withBackupSize: base.withBackupSize ?? undefined,
     };
   },
   fromPartial: (base) => ClusterReportRequest.create(base),
@@ -174,6 +181,8 @@ export type ClusterReport = {
   reporter: bigint;
   /** All members, by name. */
   members: MemberReport[];
+  /** Absent unless it was asked for and the reporter has a backup-url. */
+  backupSize?: BackupSize | undefined;
 };
 
 export const ClusterReport: MessageCodec<ClusterReport> = {
@@ -181,12 +190,13 @@ export const ClusterReport: MessageCodec<ClusterReport> = {
     if (message.clusterId !== 0n) writer.uint32(8).uint64(message.clusterId);
     if (message.reporter !== 0n) writer.uint32(16).uint64(message.reporter);
     for (const each of message.members) MemberReport.encode(each, writer.uint32(26).fork()).join();
+    if (message.backupSize !== undefined) BackupSize.encode(message.backupSize, writer.uint32(34).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: ClusterReport = { clusterId: 0n, reporter: 0n, members: [] };
+    const message: ClusterReport = { clusterId: 0n, reporter: 0n, members: [], backupSize: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -198,6 +208,9 @@ export const ClusterReport: MessageCodec<ClusterReport> = {
           break;
         case 26:
           message.members.push(MemberReport.decode(reader, reader.uint32()));
+          break;
+        case 34:
+          message.backupSize = BackupSize.decode(reader, reader.uint32());
           break;
         default:
           reader.skip(tag);
@@ -211,9 +224,66 @@ export const ClusterReport: MessageCodec<ClusterReport> = {
       clusterId: ifPresent(base.clusterId, BigInt) ?? 0n,
       reporter: ifPresent(base.reporter, BigInt) ?? 0n,
       members: base.members?.map(MemberReport.create) ?? [],
+      backupSize: ifPresent(base.backupSize, BackupSize.create),
     };
   },
   fromPartial: (base) => ClusterReport.create(base),
+};
+
+/** The snapshots and segments at the reporter's backup-url. A request starts a listing if one is due, and does not wait for it. */
+export type BackupSize = {
+  sizeBytes: number;
+  /** When the last successful listing began, in milliseconds since 1970. 0 if there was none. */
+  measuredMs: number;
+  /** The listing ended after a million names, so size_bytes is a lower bound. */
+  isPartial: boolean;
+  /** Why the last listing failed. Empty if it succeeded. */
+  problem: string;
+};
+
+export const BackupSize: MessageCodec<BackupSize> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.sizeBytes !== 0) writer.uint32(8).uint64(message.sizeBytes);
+    if (message.measuredMs !== 0) writer.uint32(16).uint64(message.measuredMs);
+    if (message.isPartial) writer.uint32(24).bool(message.isPartial);
+    if (message.problem !== '') writer.uint32(34).string(message.problem);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: BackupSize = { sizeBytes: 0, measuredMs: 0, isPartial: false, problem: '' };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.sizeBytes = reader.uint64Number();
+          break;
+        case 16:
+          message.measuredMs = reader.uint64Number();
+          break;
+        case 24:
+          message.isPartial = reader.bool();
+          break;
+        case 34:
+          message.problem = reader.string();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      sizeBytes: base.sizeBytes ?? 0,
+      measuredMs: base.measuredMs ?? 0,
+      isPartial: base.isPartial ?? false,
+      problem: base.problem ?? '',
+    };
+  },
+  fromPartial: (base) => BackupSize.create(base),
 };
 
 export type MemberReport = {
@@ -343,6 +413,8 @@ export type MemberState = {
   backup?: BackupState | undefined;
   /** Only for administrators. */
   settings?: Settings | undefined;
+  /** The process that runs the member. */
+  pid?: number | undefined;
 };
 
 export const MemberState: MessageCodec<MemberState> = {
@@ -367,12 +439,13 @@ export const MemberState: MessageCodec<MemberState> = {
     if (message.leaderPriority !== undefined) writer.uint32(144).int32(message.leaderPriority);
     if (message.backup !== undefined) BackupState.encode(message.backup, writer.uint32(154).fork()).join();
     if (message.settings !== undefined) Settings.encode(message.settings, writer.uint32(162).fork()).join();
+    if (message.pid !== undefined) writer.uint32(168).uint32(message.pid);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [], diskHungMs: undefined, leaderPriority: undefined, backup: undefined, settings: undefined };
+    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [], diskHungMs: undefined, leaderPriority: undefined, backup: undefined, settings: undefined, pid: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -436,6 +509,9 @@ export const MemberState: MessageCodec<MemberState> = {
         case 162:
           message.settings = Settings.decode(reader, reader.uint32());
           break;
+        case 168:
+          message.pid = reader.uint32();
+          break;
         default:
           reader.skip(tag);
       }
@@ -465,6 +541,7 @@ export const MemberState: MessageCodec<MemberState> = {
       leaderPriority: base.leaderPriority ?? undefined,
       backup: ifPresent(base.backup, BackupState.create),
       settings: ifPresent(base.settings, Settings.create),
+      pid: base.pid ?? undefined,
     };
   },
   fromPartial: (base) => MemberState.create(base),
