@@ -36,7 +36,8 @@ test('the console of a shared store asks for the login, edits a key, and outlive
       return page;
     }),
   );
-  await cluster.getByText(new RegExp(`The host is process ${host.pid},.* store: 2\\.`)).waitFor();
+  const hostCard = cluster.getByRole('region', { name: 'Host' });
+  await hostCard.filter({ hasText: new RegExp(`Process ${host.pid}Up.* store: 2\\.`) }).waitFor();
   await browser.capture(cluster, 'shared-cluster');
   await live.getByRole('status').getByText('Live', { exact: true }).waitFor();
   const press = async (name: string) => data.getByRole('button', { name, exact: true }).click();
@@ -50,6 +51,6 @@ test('the console of a shared store asks for the login, edits a key, and outlive
   await host.kill();
   await survivor.call('put', 'orders/2', 'shipped');
   await live.getByRole('row', { name: 'orders/2' }).getByText('shipped').waitFor();
-  await cluster.getByText(`The host is process ${survivor.pid},`).waitFor();
+  await hostCard.getByText(`Process ${survivor.pid}`, { exact: true }).waitFor();
   await proxy.stop();
 });

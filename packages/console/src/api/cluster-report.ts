@@ -9,6 +9,16 @@ export type ClusterReport = {
   /** The member that has made the report. */
   readonly reporter: string;
   readonly members: readonly MemberReport[];
+  /** Absent unless it was asked for, and the reporter has a backup and a release that measures it. */
+  readonly backupSize?: BackupSize;
+};
+
+export type BackupSize = {
+  readonly sizeBytes: number;
+  /** 0 until a listing has succeeded. */
+  readonly measuredMs: number;
+  readonly isPartial: boolean;
+  readonly problem: string | null;
 };
 
 export type MemberReport = {
@@ -39,6 +49,8 @@ export type MemberState = {
   readonly diskFreeBytes: number;
   readonly diskTotalBytes: number;
   readonly memoryBytes: number;
+  /** Earlier releases do not report it. */
+  readonly pid?: number | undefined;
   /** When the first certificate expires. Null without certificates. */
   readonly certificatesUntilMs: number | null;
   /** The URLs at which other hosts reach the member without TLS. */
@@ -72,7 +84,11 @@ type Json<Fields extends string, Numbers extends string = never> = {
   readonly [Field in Fields]?: string;
 } & { readonly [Field in Numbers]?: number };
 
-type JsonReport = Json<'cluster_id' | 'reporter'> & { readonly members?: readonly JsonMember[] };
+type JsonReport = Json<'cluster_id' | 'reporter'> & {
+  readonly members?: readonly JsonMember[];
+  readonly backup_size?: JsonSize;
+};
+type JsonSize = Json<'size_bytes' | 'measured_ms' | 'problem'> & { readonly is_partial?: boolean };
 type JsonMember = Json<'id' | 'name' | 'problem'> & {
   readonly peer_urls?: readonly string[];
   readonly client_urls?: readonly string[];
@@ -97,7 +113,7 @@ type JsonState = Json<
   | 'memory_bytes'
   | 'certificates_until_ms'
   | 'disk_hung_ms',
-  'leader_priority'
+  'leader_priority' | 'pid'
 > & {
   readonly samples?: readonly JsonSample[];
   readonly plaintext_urls?: readonly string[];
@@ -117,19 +133,34 @@ type JsonSample = Json<'end_ms' | 'term' | 'leader', 'length_ms' | 'changes'> & 
   readonly flushes?: JsonDurations;
 };
 type JsonDurations = Json<never, 'count' | 'median_us' | 'p99_us'>;
+type ReportRequest = { readonly samples: number; readonly with_backup_size?: true };
 
-const cluster = method<{ readonly samples: number }, JsonReport>('quorate/reports/cluster', {
+const cluster = method<ReportRequest, JsonReport>('quorate/reports/cluster', {
   timeoutMs: 10_000, // The member waits two seconds for the others.
 });
 
-/** Asks for a report on all members, with so many of their latest samples: 300 are ten minutes. */
+/** Asks for a report on all members, with so many of their latest `samples`: 300 are ten minutes. */
 export async function readClusterReport(
   api: Api,
-  samples: number,
+  request: ReportRequest,
   signal?: AbortSignal,
 ): Promise<ClusterReport> {
-  const { cluster_id, reporter, members = [] } = await api.call(cluster, { samples }, signal);
-  return { clusterId: idOf(cluster_id), reporter: idOf(reporter), members: members.map(memberOf) };
+  const { cluster_id, reporter, members = [], backup_size } = await api.call(cluster, request, signal);
+  return {
+    clusterId: idOf(cluster_id),
+    reporter: idOf(reporter),
+    members: members.map(memberOf),
+    ...(backup_size && { backupSize: sizeOf(backup_size) }),
+  };
+}
+
+function sizeOf(json: JsonSize): BackupSize {
+  return {
+    sizeBytes: numberOf(json.size_bytes),
+    measuredMs: numberOf(json.measured_ms),
+    isPartial: json.is_partial ?? false,
+    problem: json.problem ?? null,
+  };
 }
 
 function memberOf(json: JsonMember): MemberReport {
@@ -161,6 +192,7 @@ function stateOf(json: JsonState): MemberState {
     diskFreeBytes: numberOf(json.disk_free_bytes),
     diskTotalBytes: numberOf(json.disk_total_bytes),
     memoryBytes: numberOf(json.memory_bytes),
+    pid: json.pid,
     certificatesUntilMs:
       json.certificates_until_ms === undefined ? null : numberOf(json.certificates_until_ms),
     plaintextUrls: json.plaintext_urls ?? [],

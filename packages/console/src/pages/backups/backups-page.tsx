@@ -1,24 +1,30 @@
 import { backupFindings, type BackupMoment, type BackupState } from '@quorate/protocol/internal/findings';
-import { readClusterReport } from '../../api/cluster-report.ts';
+import { type BackupSize, readClusterReport } from '../../api/cluster-report.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { Advice } from '../../components/advice.tsx';
 import { CommandBlock } from '../../components/command-block.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { shellCommand } from '../../components/shell-command.ts';
 import { Table } from '../../components/table.tsx';
-import { formatCount, formatSpan } from '../../components/units.ts';
+import { formatBytes, formatCount, formatSpan } from '../../components/units.ts';
 import type { PageProps } from '../page.ts';
 
 const intervalMs = 2_000;
 
 /** The state of the continuous backup, and the commands that use it. */
 export function BackupsPage({ api }: PageProps) {
-  const { value: report, error } = usePolled(async (signal) => readClusterReport(api, 0, signal), intervalMs);
+  const { value: report, error } = usePolled(
+    async (signal) => readClusterReport(api, { samples: 0, with_backup_size: true }, signal),
+    intervalMs,
+  );
   const members = (report?.members ?? []).flatMap(({ id, name, state }) =>
     state === null ? [] : [{ name, isLeader: state.leader === id, backup: state.backup }],
   );
   const states = members.flatMap(({ backup }) => backup ?? []);
   const backup = states.find(({ isWriter }) => isWriter) ?? states[0];
+  // The reporter measures its own bucket, which differs from the writer's if their options do.
+  const measured = report?.members.find(({ id }) => id === report.reporter)?.state?.backup;
+  const size = measured?.url === backup?.url ? report?.backupSize : undefined;
   const isLed = members.some(({ isLeader }) => isLeader);
   return (
     <div class="backups">
@@ -39,13 +45,13 @@ export function BackupsPage({ api }: PageProps) {
             </div>
           ),
       )}
-      {backup !== undefined && <Backup backup={backup} />}
+      {backup !== undefined && <Backup backup={backup} size={size} />}
       {backup === undefined && report !== null && <NoBackup />}
     </div>
   );
 }
 
-function Backup({ backup }: { readonly backup: BackupState }) {
+function Backup({ backup, size }: { readonly backup: BackupState; readonly size: BackupSize | undefined }) {
   const { url, keyId, retentionMs, ageMs, oldest, newest } = backup;
   const key = keyId === null ? [] : ['--backup-key-file', 'KEY_FILE'];
   const facts = [
@@ -58,6 +64,7 @@ function Backup({ backup }: { readonly backup: BackupState }) {
         ? 'It has all changes.'
         : `It lacks the changes of the last ${formatSpan(Math.max(ageMs, 1_000))}.`,
     ],
+    ['Size', sizeText(size)],
     ['Kept for', formatSpan(retentionMs)],
     ['Encryption', keyId === null ? 'none' : `with the key ${keyId}`],
   ] as const;
@@ -129,6 +136,10 @@ function NoBackup() {
         title="Add to each member's options"
         command="--backup-url file:///mnt/backups/quorate --backup-key-file backup.key"
       />
+      <p>
+        An embedded store takes <code>backupUrl</code> and <code>settings['backup-key-file']</code> in{' '}
+        <code>openMember</code>.
+      </p>
       <h2>Without it</h2>
       <CommandBlock title="Save a snapshot" command="quorate snapshot save backup.snapshot" />
       <CommandBlock
@@ -141,6 +152,17 @@ function NoBackup() {
 
 function momentText(moment: BackupMoment | null): string {
   if (moment === null) return 'nothing yet';
-  const time = new Date(moment.timeMs).toISOString().replace('T', ' ').slice(0, 19);
-  return `${time} UTC, revision ${formatCount(moment.revision)}`;
+  return `${utc(moment.timeMs)}, revision ${formatCount(moment.revision)}`;
+}
+
+function sizeText(size: BackupSize | undefined): string {
+  if (size === undefined) return 'not reported; "See all moments" below prints it';
+  const { sizeBytes, measuredMs, isPartial, problem } = size;
+  if (measuredMs === 0) return problem === null ? 'measuring…' : `unknown: ${problem}`;
+  const failure = problem === null ? '' : `; a later attempt failed: ${problem}`;
+  return `${isPartial ? 'at least ' : ''}${formatBytes(sizeBytes)}, measured at ${utc(measuredMs)}${failure}`;
+}
+
+function utc(timeMs: number): string {
+  return `${new Date(timeMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
 }

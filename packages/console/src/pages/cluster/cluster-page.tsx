@@ -9,6 +9,7 @@ import { HistoryPlots } from './history-plots.tsx';
 import { HealthBanner } from './health-banner.tsx';
 import { MemberTable } from './member-table.tsx';
 import { latestTermOf, quorumOf } from './quorum.ts';
+import { SingleOverview } from './single-overview.tsx';
 import { useCluster } from './use-cluster.ts';
 
 /** How the cluster is, its members, and what they did in the last ten minutes. */
@@ -18,8 +19,12 @@ export function ClusterPage({ api }: PageProps) {
   const { report } = view;
   const { voters } = quorumOf(report.members);
   const learners = report.members.length - voters;
+  const [member, other] = report.members;
+  const single = member?.state && other === undefined ? { member, state: member.state } : null;
+  // A member has this setting only if it does not listen for peers.
+  const mayGrow = single?.state.settings?.some(({ name }) => name === 'listen-peer-urls') !== true;
   const facts = [
-    counted(voters, 'voter'),
+    single === null ? counted(voters, 'voter') : single.member.name,
     ...(learners === 0 ? [] : [counted(learners, 'learner')]),
     `cluster version ${view.versions.clusterVersion}`,
     `term ${latestTermOf(report.members)}`,
@@ -27,18 +32,22 @@ export function ClusterPage({ api }: PageProps) {
   ];
   return (
     <>
-      <HealthBanner view={view} error={error} isBalanced={api.isBalanced} />
-      <FailoverSteps failover={view.failover} nowMs={view.receivedMs} />
-      <Alarms api={api} report={report} />
+      {single === null ? (
+        <>
+          <HealthBanner view={view} error={error} isBalanced={api.isBalanced} />
+          <FailoverSteps failover={view.failover} nowMs={view.receivedMs} />
+          <Alarms api={api} report={report} />
+        </>
+      ) : (
+        <SingleOverview key={api.user} api={api} view={view} error={error} {...single} />
+      )}
       <div class="heading">
-        <h2>Members</h2>
+        <h2>{single === null ? 'Members' : 'Member'}</h2>
         <span class="muted">{facts.join(', ')}</span>
-        <div>
-          <AddMember api={api} report={report} />
-        </div>
+        <div>{mayGrow && <AddMember api={api} report={report} />}</div>
       </div>
-      <MemberTable api={api} view={view} />
-      {api.host !== null && (
+      {single === null && <MemberTable api={api} view={view} />}
+      {single === null && api.host !== null && (
         <p class="muted">
           The host is process {api.host.pid}, with release {api.host.release}. Processes that share the store:{' '}
           {api.host.processes}.

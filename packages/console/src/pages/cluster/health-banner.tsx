@@ -5,7 +5,7 @@ import type { MemberReport } from '../../api/cluster-report.ts';
 import { Advice } from '../../components/advice.tsx';
 import { formatSpan, formatTime } from '../../components/units.ts';
 import { useNow } from '../../components/use-now.ts';
-import { type Health, healthOf, linesOnBackup, remarksOn, remarksOnVersion } from './health.ts';
+import { type Health, healthOf, linesOnBackup, type Remark, remarksOn, remarksOnVersion } from './health.ts';
 import { nameOf } from './quorum.ts';
 import type { ClusterView } from './use-cluster.ts';
 
@@ -15,6 +15,8 @@ type HealthBannerProps = {
   readonly error: Error | null;
   /** Whether the last reporter may be another member than the one that is silent now. */
   readonly isBalanced: boolean;
+  /** What to say while the report is fresh. Default: how the cluster is. */
+  readonly verdict?: { readonly health: Health; readonly lines: readonly Remark[] };
 };
 
 /** A report comes each second, and takes two more if a member does not answer. */
@@ -25,6 +27,7 @@ export function HealthBanner({
   view: { report, versions, receivedMs },
   error,
   isBalanced,
+  verdict,
 }: HealthBannerProps) {
   const nowMs = useNow();
   const isFresh = error === null && nowMs - receivedMs < freshMs;
@@ -36,9 +39,12 @@ export function HealthBanner({
       </Banner>
     );
   }
-  const lines = [...remarksOn(report, receivedMs), ...remarksOnVersion(versions), ...linesOnBackup(report)];
+  const { health, lines } = verdict ?? {
+    health: healthOf(report),
+    lines: [...remarksOn(report, receivedMs), ...remarksOnVersion(versions), ...linesOnBackup(report)],
+  };
   return (
-    <Banner {...healthOf(report)}>
+    <Banner {...health}>
       <ul>
         {lines.map(({ level, text, advice }) => (
           <li key={text} class={level}>

@@ -111,7 +111,7 @@ export function remarksOn(report: ClusterReport, nowMs: number): readonly Remark
   const { members } = report;
   const lonely = lonelyReporterOf(report);
   const remarks = [
-    ...members.flatMap((member) => remarksOnMember(member, nowMs, lonely)),
+    ...members.flatMap((member) => remarksOnMember(member, nowMs, lonely, members.length === 1)),
     ...remarksOnAll(members),
   ];
   return remarks.toSorted(
@@ -139,7 +139,12 @@ export function remarksOnVersion({ clusterVersion, members, delayMs }: Versions)
   return advice === null ? [] : [{ level: 'warning', text: `The cluster version is ${text}.`, advice }];
 }
 
-function remarksOnMember(member: MemberReport, nowMs: number, lonely: string | null): readonly Remark[] {
+function remarksOnMember(
+  member: MemberReport,
+  nowMs: number,
+  lonely: string | null,
+  isSingle: boolean,
+): readonly Remark[] {
   const { state, problem, isOlderRelease, peerUrls } = member;
   const name = nameOf(member);
   const remarks: Remark[] = [];
@@ -172,7 +177,7 @@ function remarksOnMember(member: MemberReport, nowMs: number, lonely: string | n
   add(
     hasHungDisk(member) ? 'failure' : 'ok',
     `The disk of ${name} hangs: a write to the log has had no answer for ${formatSpan(state.diskHungMs)}.`,
-    'Check the volume of its data directory. If the disk is lost, remove the member and add another one.',
+    `Check the volume of its data directory. If the disk is lost, ${isSingle ? 'restore a backup' : 'remove the member and add another one'}.`,
   );
   // The alarm says it already.
   const isKnown = sizeMaxBytes === 0 || member.alarms.includes('NOSPACE');
@@ -249,7 +254,7 @@ function remarksOnAll(members: readonly MemberReport[]): readonly Remark[] {
   return remarks;
 }
 
-function percent(part: number): string {
+export function percent(part: number): string {
   return `${Math.floor(part * 100)} %`;
 }
 

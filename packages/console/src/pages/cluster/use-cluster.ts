@@ -47,7 +47,7 @@ export function useCluster(api: Api): Polled<ClusterView> {
 
 /** A balancer may have chosen a member that is cut off, to which all others look dead. */
 async function readBestReport(api: Api, samples: number, signal: AbortSignal): Promise<ClusterReport> {
-  const read = async (): Promise<ClusterReport> => readClusterReport(api, samples, signal);
+  const read = async (): Promise<ClusterReport> => readClusterReport(api, { samples }, signal);
   const first = await read();
   if (!api.isBalanced || lonelyReporterOf(first) === null) return first;
   const others = await Promise.all([read().catch(() => first), read().catch(() => first)]);

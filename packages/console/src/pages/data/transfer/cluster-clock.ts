@@ -11,7 +11,7 @@ const revisionTimes = method<object, { readonly now_ms?: string }>('quorate/repo
  * host sleeps.
  */
 async function readClusterTimeMs(api: Api, signal: AbortSignal): Promise<number> {
-  const { members } = await readClusterReport(api, 1, signal);
+  const { members } = await readClusterReport(api, { samples: 1 }, signal);
   const samples = members.flatMap(({ isLearner, state }) => (isLearner ? [] : (state?.samples ?? [])));
   const { now_ms } = await api.call(revisionTimes, {}, signal);
   return majorityTimeMs(

@@ -54,6 +54,13 @@ const jobsPerRequest = 25;
 /** What a user must be permitted to read to see the jobs outside all namespaces. */
 export const jobKeys = { start: prefix, end };
 
+/** How the latest run has ended. Null if there is none, or it still runs. */
+export function endOf({ runningOn, latestRun }: Job): JobRun['state'] | null {
+  if (latestRun === null || runningOn !== null) return null;
+  // Its process has died, and no other one has found that out yet.
+  return latestRun.state === 'running' ? 'abandoned' : latestRun.state;
+}
+
 /** The first entry of each range, all at one revision. */
 export async function readFirsts(
   api: Api,

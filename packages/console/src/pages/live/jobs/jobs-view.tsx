@@ -1,19 +1,16 @@
 import { useState } from 'preact/hooks';
 import type { Api } from '../../../api/api.ts';
 import { may } from '../../../api/rights.ts';
-import { usePolled } from '../../../api/use-polled.ts';
 import { CommandBlock } from '../../../components/command-block.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { type Column, Table } from '../../../components/table.tsx';
 import { useNow } from '../../../components/use-now.ts';
 import { durationText } from '../time-left.ts';
-import { type Job, jobKeys, listedMax, readFoundJobs, readJobs } from './job-api.ts';
+import { endOf, type Job, listedMax } from './job-api.ts';
 import { JobHistory, RunNow } from './job-details.tsx';
-import { searchJobs } from './job-search.ts';
+import { useJobs } from './use-jobs.ts';
 
-const intervalMs = 2_000;
-/** A search looks at every key, so it is made less often. */
-const searchIntervalMs = 30_000;
+const intervals = { readMs: 2_000, searchMs: 30_000 };
 
 const namespaces: Column<Job> = { title: 'Namespace', cell: ({ namespace }) => <code>{namespace}</code> };
 
@@ -21,14 +18,8 @@ const namespaces: Column<Job> = { title: 'Namespace', cell: ({ namespace }) => <
 export function JobsView({ api }: { readonly api: Api }) {
   const [chosen, choose] = useState<string | null>(null);
   const [news, setNews] = useState({ text: '' });
-  const search = usePolled(async (signal) => searchJobs(api, signal), searchIntervalMs);
+  const { value, error, search } = useJobs(api, intervals, news);
   const paths = search.value?.paths ?? [];
-  const mayReadOutside = may.read(jobKeys);
-  const read = async (signal: AbortSignal): Promise<readonly Job[]> => [
-    ...(mayReadOutside ? await readJobs(api, signal) : []),
-    ...(await readFoundJobs(api, paths, signal)),
-  ];
-  const { value, error } = usePolled(read, intervalMs, [news, mayReadOutside, JSON.stringify(paths)]);
   const shown = value?.find(({ path }) => path === chosen);
   const onAsked = (job: Job, text: string): void => {
     choose(job.path);
@@ -113,13 +104,13 @@ function columnsFor(nowMs: number, choose: (path: string) => void): readonly Col
   ];
 }
 
-function LastRun({ job: { runningOn, latestRun }, nowMs }: { readonly job: Job; readonly nowMs: number }) {
+function LastRun({ job, nowMs }: { readonly job: Job; readonly nowMs: number }) {
+  const { runningOn, latestRun } = job;
   if (latestRun === null) return <span class="muted">none yet</span>;
-  const { state, startedAt, error } = latestRun;
+  const { startedAt, error } = latestRun;
   const since = durationText(nowMs - Date.parse(startedAt));
   if (runningOn !== null) return <strong class="put">runs for {since}</strong>;
-  // Its process has died, and no other one has found that out yet.
-  const end = state === 'running' ? 'abandoned' : state;
+  const end = endOf(job);
   return (
     <span class={end === 'succeeded' ? '' : 'deleted'} title={error ?? ''}>
       {end}, {since} ago
