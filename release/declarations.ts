@@ -23,11 +23,12 @@ export async function writeDeclarations(): Promise<void> {
     const name = source.replace(/\.ts$/, '.d.ts');
     const folder = posix.dirname(source);
     const text = readFileSync(join(emitted, name), 'utf8').replaceAll(
-      /(?<=from |import\()['"]((?:\.|@quorate\/)[^'"]*)['"]/g,
-      (_, specifier: string) => {
-        const target = specifier.startsWith('.') ? posix.join(folder, specifier) : sourceOf(specifier);
+      /(import type \{ (\w+) \} from |from |import\()['"]((?:\.|@quorate\/)[^'"]*)['"]/g,
+      (_, before: string, onlyName: string | undefined, specifier: string) => {
+        const imported = specifier.startsWith('.') ? posix.join(folder, specifier) : sourceOf(specifier);
+        const target = onlyName === undefined ? imported : originOf(onlyName, imported);
         needed.add(target);
-        return `'./${posix.relative(folder, target).replace(/\.ts$/, '.js')}'`;
+        return `${before}'./${posix.relative(folder, target).replace(/\.ts$/, '.js')}'`;
       },
     );
     const file = join(dist, 'types', name);
@@ -37,6 +38,15 @@ export async function writeDeclarations(): Promise<void> {
   }
   writeFileSync(join(dist, 'types/package.json'), '{ "type": "commonjs" }\n');
   rmSync(emitted, { recursive: true });
+}
+
+/** The source from which `source` re-exports a name, or `source` itself. One type must not bring in a whole package. */
+function originOf(name: string, source: string): string {
+  const text = readFileSync(join(emitted, source.replace(/\.ts$/, '.d.ts')), 'utf8');
+  for (const [, names = '', specifier = ''] of text.matchAll(/^export (?:type )?\{(.*)\} from '(\..*)';$/gm))
+    if (names.split(',').some((each) => each.replace('type ', '').trim() === name))
+      return posix.join(posix.dirname(source), specifier);
+  return source;
 }
 
 /** The source of an export such as `@quorate/server/configuration`. */
