@@ -180,6 +180,15 @@ describe('the arrows between packages', () => {
     );
   });
 
+  test('an example may import what its own package.json declares', () => {
+    const changes = {
+      'examples/one/package.json': JSON.stringify({ dependencies: { rxjs: '7.0.0' } }),
+      'examples/one/main.ts': "import 'rxjs';\n",
+      'examples/two/main.ts': "import 'rxjs';\n",
+    };
+    assertCaught(packageArrows, changes, 'examples/two/main.ts:1:', 'rxjs is not a dependency');
+  });
+
   test('a package that only the root declares is not for what is published', () => {
     const text = "import fc from 'fast-check';\nexport const one = fc;\n";
     assertCaught(

@@ -7,6 +7,8 @@
  *
  * Each worker keeps a live map of the tasks, so looking for work takes no request. It tries the tasks that are due in the
  * order of their ids. That suits a few workers, and a queue that fits into their memory.
+ *
+ * For priorities, delays, flows and a dashboard, use BullMQ on Quorate: see docs/guides/bullmq.md.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Live, Lock, QuorateClient, Values } from 'quorate';

@@ -17,6 +17,8 @@ test('a change calls for the topics that it can break', () => {
     ['packages/kv/package.json', ['packaging']],
     ['deploy/helm/quorate/.helmignore', ['kubernetes']],
     ['tests/deploy/chart.long.test.ts', ['kubernetes']],
+    ['examples/nestjs-service/package.json', ['frameworks']],
+    ['packages/adapters/src/bullmq/runner/commit.ts', ['frameworks']],
     ['packages/grpc/src/index.ts', ['judges']],
     ['packages/grpc/src/index.test.ts', []],
     ['docs/.vitepress/navigation.ts', ['browser']],

@@ -64,6 +64,17 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
   },
   {
+    name: 'frameworks',
+    tests: ['tests/system/{nestjs,recipes}.long.test.ts'],
+    sources: [
+      ...sharedDirectory,
+      'examples/nestjs-service/**',
+      'docs/guides/replace-redis.md',
+      'packages/adapters/src/{bullmq/**,bullmq.ts,keyv*.ts,key-space.ts}',
+      'tests/system/harness/chromium.ts',
+    ],
+  },
+  {
     name: 'kubernetes',
     tests: ['tests/deploy/{chart,chart-releases,kubernetes}.long.test.ts'],
     sources: [

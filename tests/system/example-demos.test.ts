@@ -6,8 +6,14 @@ import { runCommand } from './harness/command.ts';
 
 const directory = join(import.meta.dirname, '../../examples');
 const builtImports = new URL('./harness/built-imports.ts', import.meta.url).href;
-/** `examples.long.test.ts`, `web-service.long.test.ts` and `tested-examples.test.ts` run them, and look closer. */
-const others: ReadonlySet<string> = new Set(['outbox', 'scheduler', 'tested-leader', 'web-service']);
+/** `{examples,nestjs,web-service}.long.test.ts` and `tested-examples.test.ts` run them, and look closer. */
+const others: ReadonlySet<string> = new Set([
+  'nestjs-service',
+  'outbox',
+  'scheduler',
+  'tested-leader',
+  'web-service',
+]);
 const examples = readdirSync(directory, { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !others.has(entry.name))
   .map(({ name }) => name);

@@ -123,7 +123,7 @@ function moduleKind(path: string): Module['kind'] {
   return path.startsWith('tests/') || path.includes('/testing/') ? 'support' : 'production';
 }
 
-function parseManifest(text: string): Manifest {
+export function parseManifest(text: string): Manifest {
   const json: Partial<Manifest> = JSON.parse(text);
   return {
     name: json.name ?? '',

@@ -1,6 +1,7 @@
+import { posix } from 'node:path';
 import { packageTarget, relativeTarget } from '../module-graph.ts';
 import type { Violation } from '../violation.ts';
-import type { Module, Package, Workspace } from '../workspace.ts';
+import { type Module, type Package, parseManifest, type Workspace } from '../workspace.ts';
 
 /** "A: B" means that A may import B, and whatever B may import. docs/decisions/0002 says why. */
 const arrows: Readonly<Record<string, readonly string[]>> = {
@@ -138,7 +139,7 @@ function checkModule(workspace: Workspace, module: Module): Violation[] {
 /**
  * Published code may use what its own package.json declares. A package of ours that is never published is bundled, so it
  * is a dependency for development. Tests, and what builds a package from outside of `src/`, may also use what the root's
- * package.json declares.
+ * package.json declares. An example may have a package.json of its own.
  */
 function checkDeclared(
   workspace: Workspace,
@@ -146,7 +147,9 @@ function checkDeclared(
   name: string,
   report: (what: string, remedy: string) => void,
 ): void {
-  const own = module.package?.manifest;
+  const folder = posix.dirname(module.path);
+  const example = folder.startsWith('examples/') ? workspace.files.get(`${folder}/package.json`) : undefined;
+  const own = example === undefined ? module.package?.manifest : parseManifest(example);
   const declared =
     own !== undefined &&
     [own.dependencies, own.optionalDependencies, own.peerDependencies].some((each) => name in each);
