@@ -40,6 +40,7 @@ const sections: readonly Section[] = [
       'docs/guides/jobs.md',
       'docs/guides/bullmq.md',
       'docs/guides/namespaces.md',
+      'docs/guides/replace-redis.md',
       'packages/adapters/README.md',
       'docs/guides/recipes.md',
       'docs/guides/embedded-lifecycle.md',
