@@ -86,13 +86,14 @@ test('a worker that runs flat out from its cache lets a second one in', async (c
   const { name, claim } = await warmWorker(context);
   const second = new Worker(name, null, options, factory());
   context.after(async () => second.close());
-  let [rounds, taken] = [0, 0];
+  const done = { rounds: 0, taken: 0 };
   const runFirst = async () => {
-    for (; taken < 20 && rounds < 20_000; rounds += 1) await (await claim()).moveToWait('token');
+    for (; done.taken < 20 && done.rounds < 20_000; done.rounds += 1)
+      await (await claim()).moveToWait('token');
   };
   const runSecond = async () => {
-    for (; taken < 20; taken += 1) await second.getNextJob('token', { block: false });
+    for (; done.taken < 20; done.taken += 1) await second.getNextJob('token', { block: false });
   };
   await Promise.all([runFirst(), runSecond()]);
-  assert.ok(rounds < 20_000, 'the second worker got its jobs only after the first had stopped');
+  assert.ok(done.rounds < 20_000, 'the second worker got its jobs only after the first had stopped');
 });
