@@ -23,10 +23,17 @@ export async function buildQuorate(
 ): Promise<ComparedSystem> {
   const { replication, engine, profile } = run.settings;
   const checkout = await checkoutOf(version, run);
-  const args = [...(profile === undefined ? [] : [profilerFlag]), await buildCheckout(checkout, run)];
+  const command = await buildCheckout(checkout, run);
+  const args = [...(profile === undefined ? [] : [profilerFlag]), command];
   const system = quorateSystem({ quorate: { file: process.execPath, args }, replication, engine, flags });
   const clientModule = pathToFileURL(join(checkout, 'packages/client/src/index.ts')).href;
-  return { ...system, clientModule, ...(version !== thisCheckout && { name: `quorate ${version}` }) };
+  const commandUrl = pathToFileURL(command).href;
+  return {
+    ...system,
+    clientModule,
+    commandUrl,
+    ...(version !== thisCheckout && { name: `quorate ${version}` }),
+  };
 }
 
 /** Resolves to the directory of `version`, which is a checkout or a commit of this repository. */

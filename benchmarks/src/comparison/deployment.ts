@@ -23,8 +23,8 @@ export type Run = {
 /** The part of a run that a build needs. */
 export type Workspace = Pick<Run, 'directory' | 'signal'>;
 
-/** `clientModule` is the URL of `@quorate/client` in the same version as the members. etcd has none. */
-export type ComparedSystem = System & { readonly clientModule?: string };
+/** `clientModule` is the URL of `@quorate/client` in the same version as the members, and `commandUrl` that of their built command. etcd has neither. */
+export type ComparedSystem = System & { readonly clientModule?: string; readonly commandUrl?: string };
 
 /** The data of a cluster. */
 export type Contents = { readonly keys: number; readonly valueSizeBytes: number };

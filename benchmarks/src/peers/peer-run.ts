@@ -113,11 +113,11 @@ async function measureRow(run: Run, row: PeerRow, entrants: readonly Entrant[]):
 }
 
 /** Round 0 warms up. Every other round begins with the last system. */
-async function measureRound(
+export async function measureRound<Each extends Pick<Entrant, 'name' | 'members'>>(
   { signal }: Run,
   round: number,
-  row: PeerRow,
-  entrants: readonly Entrant[],
+  row: { readonly name: string; measure(entrant: Each, signal: AbortSignal): Promise<Values> },
+  entrants: readonly Each[],
 ): Promise<Values[]> {
   const inOrder = [...entrants.entries()];
   const values: Values[] = [];
@@ -135,7 +135,7 @@ async function measureRound(
 }
 
 /** Waits, for five seconds at most, until the members have finished their background work, which would slow the next turn. */
-async function awaitQuiet(entrants: readonly Entrant[], signal: AbortSignal): Promise<void> {
+async function awaitQuiet(entrants: readonly Pick<Entrant, 'members'>[], signal: AbortSignal): Promise<void> {
   for (let window = 0; window < quiet.windowsMax; window += 1) {
     const usedMs = startCpuMeter(entrants.flatMap(({ members }) => members.pids));
     await sleep(quiet.windowMs, undefined, { signal });

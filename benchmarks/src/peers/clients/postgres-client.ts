@@ -84,14 +84,14 @@ export async function connectPostgres(access: Access, inFlight: number): Promise
   };
 }
 
-/** Creates the table. Rejects unless both standbys are candidates for the quorum. */
-export async function createTable(access: Access): Promise<void> {
+/** Creates the table. Rejects unless all standbys are candidates for the quorum. */
+export async function createTable(access: Access, standbys: number): Promise<void> {
   const connection = await open(access);
   try {
     const { rows } = await connection.query(
       "SELECT 1 FROM pg_stat_replication WHERE sync_state = 'quorum' AND state = 'streaming'",
     );
-    assert.equal(rows.length, 2, 'a standby is missing');
+    assert.equal(rows.length, standbys, 'a standby is missing');
     // Free space in each page lets an update stay there, without a change of the index.
     await connection.query(
       'CREATE TABLE IF NOT EXISTS entries (key text COLLATE "C" PRIMARY KEY, value text NOT NULL) WITH (fillfactor = 50)',

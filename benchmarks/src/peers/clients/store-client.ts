@@ -3,7 +3,12 @@ export type Value = { readonly text: string; readonly bytes: Uint8Array };
 
 /** How a load reaches a cluster. It travels to the load's process as JSON. */
 export type Target =
-  | { readonly kind: 'quorate'; readonly clientModule: string; readonly endpoints: readonly string[] }
+  | {
+      readonly kind: 'quorate';
+      readonly clientModule: string;
+      readonly commandUrl: string;
+      readonly endpoints: readonly string[];
+    }
   | { readonly kind: 'valkey'; readonly port: number }
   | { readonly kind: 'nats'; readonly port: number }
   | { readonly kind: 'postgres'; readonly port: number; readonly password: string }

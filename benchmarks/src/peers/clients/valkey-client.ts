@@ -117,12 +117,12 @@ export async function connectValkey(port: number, inFlight: number): Promise<Sto
   };
 }
 
-/** Rejects unless both replicas follow the primary on this port. */
-export async function checkValkeyReplicas(port: number): Promise<void> {
+/** Rejects unless all replicas follow the primary on this port. */
+export async function checkValkeyReplicas(port: number, replicas: number): Promise<void> {
   const connection = await open(port);
   try {
     const info = await connection.info('replication');
-    assert.equal(info.match(/state=online/g)?.length, 2, 'a replica is missing');
+    assert.equal(info.match(/state=online/g)?.length ?? 0, replicas, 'a replica is missing');
   } finally {
     connection.disconnect();
   }

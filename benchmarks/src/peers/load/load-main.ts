@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { Session } from 'node:inspector/promises';
-import type { Answer, Order, TurnResult } from './orders.ts';
+import { obeyOrders } from './order-process.ts';
+import type { Order, TurnResult } from './orders.ts';
 import { StoreLoad } from './store-load.ts';
 
 const profiler = new Session();
@@ -29,11 +30,4 @@ async function obey(order: Order): Promise<TurnResult | null> {
   }
 }
 
-const answer = (message: Answer): unknown => process.send?.(message);
-process.on('disconnect', () => process.exit());
-process.on('message', (order: Order) => {
-  obey(order).then(
-    (result) => answer({ result }),
-    (error: unknown) => answer({ error: String(error) }),
-  );
-});
+obeyOrders(obey);

@@ -32,5 +32,3 @@ export type TurnResult = {
   readonly membersCpuMs: number;
   readonly clientCpuMs: number;
 };
-
-export type Answer = { readonly result: TurnResult | null } | { readonly error: string };

@@ -1,6 +1,6 @@
 import type { Target } from '../clients/store-client.ts';
 
-/** Three members that serve. */
+/** The members of a cluster that serves. */
 export type Members = {
   readonly target: Target;
   readonly pids: readonly number[];

@@ -12,17 +12,17 @@ import { ServerGroup, versionOf } from './server-group.ts';
 
 const hint = `Install it with "apt install postgresql" and add /usr/lib/postgresql/VERSION/bin to the PATH, or with "micromamba create -p DIR -c conda-forge postgresql" and add DIR/bin. Or leave it out of --peers.`;
 
-const settings = `
+const configuration = (standbys: number): string => `
 listen_addresses = '127.0.0.1'
 unix_socket_directories = ''
 fsync = on
 synchronous_commit = on
-synchronous_standby_names = 'ANY 1 (*)'
+synchronous_standby_names = '${standbys === 0 ? '' : 'ANY 1 (*)'}'
 max_wal_size = 4GB
 wal_keep_size = 256MB
 `;
 
-/** A primary with two standbys, of which either completes a commit. Throws if a program is missing. */
+/** A primary. The other members are standbys, of which any one completes a commit. Throws if a program is missing. */
 export function preparePostgres(run: Run): Contender {
   const [version] = ['postgres', 'initdb', 'pg_basebackup'].map((program) => versionOf(program, hint));
   return { name: `PostgreSQL ${version}`, start: (stack) => start(run, stack) };
@@ -35,7 +35,7 @@ function unprivilegedUser(): { readonly uid: number; readonly gid: number } | nu
   return { uid: id('-u'), gid: id('-g') };
 }
 
-async function start({ signal }: Run, stack: AsyncDisposableStack): Promise<Members> {
+async function start({ signal, settings }: Run, stack: AsyncDisposableStack): Promise<Members> {
   // Another user could not enter the directory of the run.
   const { path } = stack.use(await mkdtempDisposable(join(tmpdir(), 'quorate-bench-postgres-')));
   // A superuser can run programs, so other users of this machine must not be able to log in.
@@ -52,7 +52,7 @@ async function start({ signal }: Run, stack: AsyncDisposableStack): Promise<Memb
   const execute = (file: string, ...args: string[]): Promise<unknown> =>
     promisify(execFile)(file, args, options);
   const group = stack.use(new ServerGroup(path, signal, 'SIGQUIT'));
-  const [primary = 0, ...standbys] = await freePorts(3);
+  const [primary = 0, ...standbys] = await freePorts(settings.members);
   const launch = (port: number): void =>
     group.launch('postgres', ['-D', `m${port}`, '-p', String(port)], options);
 
@@ -66,7 +66,7 @@ async function start({ signal }: Run, stack: AsyncDisposableStack): Promise<Memb
     '--pwfile=password',
     '--no-sync',
   );
-  await appendFile(join(path, `m${primary}`, 'postgresql.conf'), settings);
+  await appendFile(join(path, `m${primary}`, 'postgresql.conf'), configuration(standbys.length));
   launch(primary);
   for (const port of standbys) {
     const source = ['-h', '127.0.0.1', '-p', String(primary), '-U', 'bench'];
@@ -84,7 +84,7 @@ async function start({ signal }: Run, stack: AsyncDisposableStack): Promise<Memb
     launch(port);
   }
   const target = { kind: 'postgres', port: primary, password } as const;
-  await group.retry(() => createTable(target));
+  await group.retry(() => createTable(target, standbys.length));
   // Otherwise the kernel would write the new files during another system's turn.
   await execute('sync', '--file-system', path);
   return group.asMembers(target);

@@ -11,8 +11,8 @@ const quotaFlag = `--quota-backend-bytes=${16 * 2 ** 30}`;
 /** `version` is a checkout or a commit. Only this checkout is profiled. */
 export async function prepareQuorate(run: Run, version: string): Promise<Contender> {
   const system = await buildQuorate(run, version);
-  const { clientModule } = system;
-  assert(clientModule !== undefined);
+  const { clientModule, commandUrl } = system;
+  assert(clientModule !== undefined && commandUrl !== undefined);
   const { smallKeys: keys, valueSizeBytes, profile } = run.settings;
   const isOwn = version === thisCheckout;
   return {
@@ -29,6 +29,7 @@ export async function prepareQuorate(run: Run, version: string): Promise<Contend
         target: {
           kind: 'quorate',
           clientModule,
+          commandUrl,
           endpoints: [...endpoints.slice(leader), ...endpoints.slice(0, leader)],
         },
         pids: cluster.pids,

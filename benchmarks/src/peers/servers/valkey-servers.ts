@@ -16,14 +16,14 @@ const flags = [
   ...['--shutdown-on-sigterm', 'nosave now force'],
 ];
 
-/** A primary with two replicas. Throws if there is no `valkey-server`. */
+/** A primary, whose replicas are the other members. Throws if there is no `valkey-server`. */
 export function prepareValkey(run: Run): Contender {
   return {
     name: `Valkey ${versionOf('valkey-server', hint)}`,
     start: async (stack) => {
       const { path } = stack.use(await mkdtempDisposable(join(run.directory, 'valkey-')));
       const group = stack.use(new ServerGroup(path, run.signal, 'SIGTERM'));
-      const ports = await freePorts(3);
+      const ports = await freePorts(run.settings.members);
       const [primary = 0] = ports;
       for (const port of ports) {
         const role = port === primary ? [] : ['--replicaof', '127.0.0.1', String(primary)];
@@ -36,7 +36,7 @@ export function prepareValkey(run: Run): Contender {
           ...role,
         ]);
       }
-      await group.retry(() => checkValkeyReplicas(primary));
+      await group.retry(() => checkValkeyReplicas(primary, ports.length - 1));
       return group.asMembers({ kind: 'valkey', port: primary });
     },
   };
