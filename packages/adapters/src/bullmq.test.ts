@@ -293,6 +293,18 @@ test("a denied permission, a failed member and a closed client end a worker's wa
   await assert.rejects(claimWith(member.client), { code: 'client-closed' });
 });
 
+test('getWorkers lists a worker with its age', async (context) => {
+  const { queue, worker } = open(context);
+  const start = Date.now();
+  await worker.waitUntilReady();
+  context.mock.method(Date, 'now', () => start + hourMs);
+  const workers = await queue.getWorkers();
+  assert.deepEqual(
+    workers.map(({ pid, age }) => [pid, Math.round(Number(age) / 3_600)]),
+    [[String(process.pid), 1]],
+  );
+});
+
 test('a queue in a later layout is refused', async (context) => {
   await client.put('bullmq/bull:later/meta', '{"layout":2,"fields":{}}');
   await assert.rejects(open(context, { name: 'later' }).queue.add('job', {}), /layout 2.*upgrade Quorate/);

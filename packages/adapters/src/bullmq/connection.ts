@@ -17,7 +17,12 @@ export const shutdownWaitMs = 1_000;
 export type QueueSettings = Partial<Omit<WorkerOptions, 'connection'>>;
 
 /** What `getWorkers` shows of a process. */
-export type ClientRecord = { readonly name: string; readonly host: string; readonly pid: number };
+export type ClientRecord = {
+  readonly name: string;
+  readonly host: string;
+  readonly pid: number;
+  readonly since: number;
+};
 
 /** The part of a backend that names its queue, sends its calls, and ends them. */
 export abstract class Connection extends EventEmitter {
@@ -64,7 +69,7 @@ export abstract class Connection extends EventEmitter {
   /** Shows this process to `getWorkers` or `getQueueEvents`, with one leased key. */
   async setName(name: string): Promise<void> {
     if (this.#registration !== null || this.ended.aborted) return;
-    const record: ClientRecord = { name, host: hostname(), pid: process.pid };
+    const record: ClientRecord = { name, host: hostname(), pid: process.pid, since: Date.now() };
     const report = (error: unknown): null => {
       // The registration repairs itself after an outage, and only the list of clients depends on it.
       const isExpected = isPassing(error) || (error as { code?: unknown }).code === 'lease-lost';

@@ -129,8 +129,9 @@ export abstract class ReadingBackend extends Connection {
   async getClientList(): Promise<string[]> {
     const entries = await this.read(async (reader) => reader.list({ prefix: this.queue.clients }));
     const lines = entries.map((entry) => {
-      const { name, host, pid } = JSON.parse(entry.text()) as ClientRecord;
-      const fields = Object.entries({ id: nameIn(entry.keyText()), addr: host, pid, name });
+      const { name, host, pid, since } = JSON.parse(entry.text()) as ClientRecord;
+      const age = Math.max(0, Math.floor((Date.now() - since) / 1_000));
+      const fields = Object.entries({ id: nameIn(entry.keyText()), addr: host, pid, age, name });
       return fields.map(([field, value]) => `${field}=${`${value}`.replaceAll(/\s/g, '_')}`).join(' ');
     });
     return [lines.join('\n')];

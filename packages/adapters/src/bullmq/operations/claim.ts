@@ -112,6 +112,7 @@ export async function promoteDue(queue: JobTable): Promise<number> {
       due.push(next);
       continue;
     }
+    if (due.length === 0) return dueAt;
     await Promise.all(due.map(async (entry) => queue.prefetch(nameIn(entry))));
     for (const entry of due) {
       if (!queue.tx.isSmall) return numberIn(entry);

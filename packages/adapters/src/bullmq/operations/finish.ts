@@ -58,7 +58,8 @@ function onHeld<Result>(
 export function finishJob(finish: Finish): Operation<Finished> {
   const { id, state, retention, metricsMinutes } = finish;
   return {
-    reads: (retention.count ?? 0) > 0 || retention.age !== undefined ? 5 : 4,
+    // With its claim, a finish has six writes. A batch should not prefetch for more operations than it can commit.
+    reads: (retention.count ?? 0) > 0 || retention.age !== undefined ? 7 : 5,
     prefetch: async (tx, nextRank) => {
       const queue = new JobTable(tx, finish.queue);
       const claimant = finish.next();

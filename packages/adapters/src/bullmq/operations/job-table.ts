@@ -84,7 +84,7 @@ export class JobTable {
   }
 
   /** The first entries in the index of a state. */
-  async first(state: State, limit: number, from?: string): Promise<readonly string[]> {
+  first(state: State, limit: number, from?: string): Promise<readonly string[]> {
     return this.tx.first(this.keys.index(state), limit, from);
   }
 

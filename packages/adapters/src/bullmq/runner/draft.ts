@@ -26,7 +26,8 @@ export type Write = {
 type Cursor = {
   readonly keys: string[];
   readonly rest: AsyncIterator<string, void>;
-  pulled: Promise<boolean>;
+  isOver: boolean;
+  pulled: Promise<void>;
 };
 
 export type DraftOptions = {
@@ -52,6 +53,8 @@ export class Draft implements QueueTransaction {
   readonly #events = new Map<string, { readonly queue: QueueKeys; readonly texts: string[] }>();
   /** Keys that are known not to be in the store. */
   readonly #missing = new Set<string>();
+  /** The stored values that the commit checks. */
+  readonly #checked = new Map<string, Promise<string | null>>();
   readonly #cursors = new Map<string, Cursor>();
   readonly #counts = new Map<string, Promise<number>>();
   readonly #undo: (() => void)[] = [];
@@ -97,11 +100,11 @@ export class Draft implements QueueTransaction {
     return this.#options.receiptIn && this.#eventsWrite(this.#options.receiptIn).key;
   }
 
-  async get(key: string): Promise<string | null> {
+  get(key: string): Promise<string | null> {
     return this.#value(key, true);
   }
 
-  async peek(key: string): Promise<string | null> {
+  peek(key: string): Promise<string | null> {
     return this.#value(key, false);
   }
 
@@ -113,7 +116,7 @@ export class Draft implements QueueTransaction {
     own.sort((a, b) => (isBefore(a, b) ? 1 : -1));
     const found: string[] = [];
     for (let index = 0; found.length < limit; ) {
-      if (index === cursor.keys.length) await this.#read(pull(cursor, index + 1));
+      if (index === cursor.keys.length && !cursor.isOver) await this.#read(pull(cursor, index + 1));
       const [stored, written] = [cursor.keys[index], own.at(-1)];
       if (stored !== undefined && (written === undefined || isBefore(stored, written))) {
         if (!this.#writes.has(stored)) found.push(stored);
@@ -219,10 +222,12 @@ export class Draft implements QueueTransaction {
     return { key: queue.events + eventsName(this.#id, texts.length), value: `[${texts.join()}]` };
   }
 
-  async #value(key: string, isChecked: boolean): Promise<string | null> {
+  #value(key: string, isChecked: boolean): Promise<string | null> {
     const own = this.#writes.get(key);
-    if (own !== undefined || this.#missing.has(key)) return own?.value ?? null;
-    return this.#read(this.#options.snapshot.get(key, isChecked));
+    if (own !== undefined || this.#missing.has(key)) return Promise.resolve(own?.value ?? null);
+    const read = this.#checked.get(key) ?? this.#read(this.#options.snapshot.get(key, isChecked));
+    if (isChecked) this.#checked.set(key, read);
+    return read;
   }
 
   #cursorOf(prefix: string, from: string, expected: number): Cursor {
@@ -230,7 +235,8 @@ export class Draft implements QueueTransaction {
     const cursor = this.#cursors.get(name) ?? {
       keys: [],
       rest: this.#options.snapshot.keys(spanOf(prefix, from), expected),
-      pulled: Promise.resolve(true),
+      isOver: false,
+      pulled: Promise.resolve(),
     };
     this.#cursors.set(name, cursor);
     return cursor;
@@ -260,11 +266,11 @@ export class Draft implements QueueTransaction {
 
 /** Reads until the cursor has `count` keys, or its range ends. Concurrent calls take no more keys than one would. */
 async function pull(cursor: Cursor, count: number): Promise<void> {
-  cursor.pulled = cursor.pulled.then(async (hasMore) => {
-    if (!hasMore || cursor.keys.length >= count) return hasMore;
+  cursor.pulled = cursor.pulled.then(async () => {
+    if (cursor.isOver || cursor.keys.length >= count) return;
     const { value } = await cursor.rest.next();
-    if (value !== undefined) cursor.keys.push(value);
-    return value !== undefined;
+    if (value === undefined) cursor.isOver = true;
+    else cursor.keys.push(value);
   });
   await cursor.pulled;
 }

@@ -24,7 +24,8 @@ export class KeyReader {
     const keys: string[] = [];
     const wanted = (this.#wanted ??= {
       keys,
-      entries: Promise.resolve().then(async () => {
+      // The operations of a batch ask after different numbers of microtasks.
+      entries: new Promise((resolve) => process.nextTick(resolve)).then(async () => {
         this.#wanted = null;
         return this.#client.getMany(keys, { ...this.#options, chunked: true });
       }),

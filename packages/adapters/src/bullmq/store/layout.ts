@@ -205,7 +205,9 @@ export class QueueKeys {
 
 /** Makes text one segment of a key. Lone surrogates are escaped too, because UTF-8 would turn all into one character. */
 function escapeName(text: string): string {
-  return textOf(text).replaceAll(/[%/\p{Surrogate}]/gu, (character) => {
+  const given = textOf(text);
+  if (!/[%/\ud800-\udfff]/.test(given)) return given;
+  return given.replaceAll(/[%/\p{Surrogate}]/gu, (character) => {
     const code = character.charCodeAt(0).toString(16).toUpperCase();
     return code.length > 2 ? `%u${code}` : `%${code}`;
   });
@@ -213,11 +215,11 @@ function escapeName(text: string): string {
 
 /** The text in the last segment of a key, such as the job id of an index entry. */
 export function nameIn(key: string): string {
-  return key
-    .slice(key.lastIndexOf('/') + 1)
-    .replaceAll(/%(?:u([\dA-F]{4})|([\dA-F]{2}))/g, (_, long?: string, short?: string) =>
-      String.fromCharCode(Number.parseInt(long ?? short ?? '', 16)),
-    );
+  const name = key.slice(key.lastIndexOf('/') + 1);
+  if (!name.includes('%')) return name;
+  return name.replaceAll(/%(?:u([\dA-F]{4})|([\dA-F]{2}))/g, (_, long?: string, short?: string) =>
+    String.fromCharCode(Number.parseInt(long ?? short ?? '', 16)),
+  );
 }
 
 /** The number with which the order of an index entry begins, such as a due time. */
