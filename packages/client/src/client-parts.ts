@@ -22,7 +22,10 @@ type Shared = {
   readonly watches: WatchPool;
 };
 
-/** All the ways by which the keys of a client reach the cluster. In a namespace, each of them adds the prefix. */
+/**
+ * The objects through which a client's reads, writes and watches reach the cluster. In a namespace, each adds the
+ * prefix to the keys.
+ */
 export class ClientParts {
   readonly caller: Caller;
   readonly gets: Pick<GetBatcher, 'get'>;
@@ -52,7 +55,7 @@ export class ClientParts {
     return new ClientParts(caller, shared, shared);
   }
 
-  /** The parts of a namespace. Nothing here refers to them. */
+  /** Creates the parts of a namespace. The parent keeps no reference to them. */
   below(prefix: Bytes): ClientParts {
     if (typeof prefix !== 'string' && !isBytes(prefix)) {
       const message = `the prefix of a namespace must be a string or a Uint8Array, got ${describeType(prefix)}`;
@@ -60,7 +63,7 @@ export class ClientParts {
     }
     const caller = new NamespaceCaller(this.caller, toBytes(prefix));
     const { gets, puts, fastWriter, watches } = this.#shared;
-    // The user may have no rights outside the namespace.
+    // The probe reads a key inside the namespace, because the user may have no permissions outside it.
     caller.sender.repair.probedKey = caller.wholeKey(probedKey);
     return new ClientParts(caller, this.#shared, {
       gets: {
@@ -69,7 +72,7 @@ export class ClientParts {
       },
       puts: {
         put: (request, options) =>
-          // Only a put that travels alone returns an entry.
+          // A put with `prevKv` is never batched, and its result has a key from which the prefix must be removed.
           request.prevKv
             ? caller.callFor(putCall(request), options, toPutResult)
             : caller.run(() => puts.put(wholePut(caller.prefix, request), options)),

@@ -1,13 +1,17 @@
-/** The links of each source. They share one listener, because many are slow, and make Node.js warn of a leak. */
+/**
+ * The signals that are linked to each source. They share one listener, because many listeners are slow and make Node.js
+ * warn of a leak.
+ */
 const linksOf = new WeakMap<
   AbortSignal,
   { readonly links: Set<LinkedSignal>; readonly listener: () => void }
 >();
 
 /**
- * A signal that is aborted with the first of its sources. They refer to it until then, or until it is disposed of.
+ * A signal that aborts as soon as any of its sources aborts. The sources keep a reference to this object until it
+ * aborts or is disposed of.
  *
- * With `AbortSignal.any` of Node.js 22, each use leaves memory behind for as long as one of the sources lives.
+ * This class replaces `AbortSignal.any`, which in Node.js 22 leaks memory with each use while any source is alive.
  */
 export class LinkedSignal implements Disposable {
   readonly #controller = new AbortController();

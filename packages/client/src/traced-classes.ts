@@ -13,7 +13,10 @@ type ClientClass = {
   readonly prototype: Record<'namespace' | 'watch' | 'values' | 'transaction' | 'close' | 'observe', unknown>;
 };
 
-/** Lets the client, and the objects that it hands out, publish their calls. A new method is published unless it is named here. */
+/**
+ * Makes the methods of the client, and of the objects that it returns, publish their calls for tracing. A new method is
+ * traced by default: only the exceptions are listed here.
+ */
 export function publishCalls(client: ClientClass): void {
   const none = 'no-call';
   traceMethods(client, '', {

@@ -11,7 +11,10 @@ export type CallerOwner = {
   [getCaller](): Caller;
 };
 
-/** Lets any member ask all others for their state and their latest `samples`. etcd and Quorate 0.1 reject it with `unimplemented`. */
+/**
+ * Asks any member to collect every member's state and latest `samples`. etcd and Quorate 0.1 reject the call with
+ * `unimplemented`.
+ */
 export async function readClusterReport(
   client: CallerOwner,
   options: CallOptions,

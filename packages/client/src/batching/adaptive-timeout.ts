@@ -1,13 +1,13 @@
-/** The limits of the timeout, and what it is before anything was measured. */
+/** The bounds of the timeout, and its value before the first measurement. */
 const minMs = 50;
 const maxMs = 2_000;
 const firstMs = 200;
-/** The timeout is so many times the usual time. */
+/** The timeout is this multiple of the average latency. */
 const factor = 4;
-/** How much the last batch counts in the usual time. */
+/** The weight of the latest batch in the moving average. */
 const weight = 1 / 8;
 
-/** How long a batch waits for the voters before its writes go to the leader. It follows the time that they usually take. */
+/** How long a batch waits for the voters before its writes go to the leader. Adapts to the voters' average latency. */
 export class AdaptiveTimeout {
   #usualMs: number | null = null;
 
@@ -15,7 +15,10 @@ export class AdaptiveTimeout {
     return this.#usualMs === null ? firstMs : Math.min(Math.max(factor * this.#usualMs, minMs), maxMs);
   }
 
-  /** Notes how long the voters took for a batch, even if it did not wait for them. A voter that hung counts little. */
+  /**
+   * Records the voters' latency for a batch, even one that stopped waiting. The sample is capped, so a hung voter
+   * counts little.
+   */
   note(durationMs: number): void {
     const boundedMs = Math.min(durationMs, 2 * this.ms);
     const usualMs = this.#usualMs ?? boundedMs;

@@ -15,8 +15,8 @@ const writeMaxBytes = 256 * 1024;
 type FastOperation = NonNullable<FastWrite['operation']>;
 
 /**
- * Makes writes whose response nobody needs. They go to all voters at once while the cluster offers that and it is quicker,
- * and otherwise to the leader, like puts and deletions.
+ * Sends writes whose response is not needed. They go to all voters at once if the cluster offers that path and it is
+ * faster. Otherwise they go to the leader, like ordinary puts and deletions.
  */
 export class FastWriter {
   readonly #caller: Caller;
@@ -39,7 +39,7 @@ export class FastWriter {
     const { key } = operation.$case === 'put' ? operation.put : operation.deleteRange;
     const choice = this.#voters.isOffered ? this.#choice.next() : 'voters';
     const chosen = choice instanceof Sample ? choice.path : choice;
-    // The voters may refuse one write and take the next, so only the leader gets several of one key at once.
+    // The voters may refuse one write and accept the next, so concurrent writes to one key go to the leader.
     const path = this.#possiblePath(this.#caller.sender.order.isBusy(key) ? 'leader' : chosen, operation);
     const written =
       path === 'voters' ? this.#toVoters(operation, options) : this.#toLeader(operation, options);
@@ -77,7 +77,10 @@ export class FastWriter {
     return wait === null ? this.#add(call) : wait.then(() => this.#add(call));
   }
 
-  /** Adds a write that has its slot to the batch of this iteration. An ordinary call knows how to open a session. */
+  /**
+   * Adds a write that has its slot to the batch of this iteration. Without a client session, falls back to an ordinary
+   * call, which opens one.
+   */
   #add(call: PreparedCall): Promise<void> {
     const caller = this.#caller;
     caller.heldWrites?.sendIndividually();
@@ -101,7 +104,7 @@ export class FastWriter {
     batch?.send();
   }
 
-  /** Microseconds since 1970, and more than the last time. */
+  /** Microseconds since 1970, strictly increasing. */
   #nextTimestamp(): number {
     const nowUs = Math.floor(this.#caller.settings.clock.dateMs() * 1000);
     return (this.#lastTimestamp = Math.max(nowUs, this.#lastTimestamp + 1));

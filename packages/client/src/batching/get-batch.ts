@@ -13,7 +13,7 @@ export class BatchedGet implements TimeLimit {
   readonly deadlineMs: number;
   readonly timeoutMs: number;
   readonly trace: TracedCall | null;
-  /** The length of its namespace's prefix, which the key of the result lacks. */
+  /** The length of the namespace prefix, which is stripped from the key of the result. */
   readonly prefixBytes: number;
   readonly resolve: (result: KeyValue | null | Promise<KeyValue | null>) => void;
 
@@ -30,7 +30,7 @@ export class BatchedGet implements TimeLimit {
   }
 }
 
-/** Gets that travel as one operation, a GET_MANY of the wire. Keys are encoded at once, so a caller may fill its array again. */
+/** Gets that are sent as one GET_MANY operation. Keys are encoded at once, so a caller may reuse its array. */
 export class GetBatch implements Sendable {
   readonly path = operationsService.methods.execute.path;
   readonly kind = 'read';
@@ -39,12 +39,12 @@ export class GetBatch implements Sendable {
   readonly signal = undefined;
   readonly retryMinMs = 0;
   readonly gets: BatchedGet[] = [];
-  /** The earliest of all gets. */
+  /** The earliest deadline of all gets. */
   deadlineMs = Infinity;
   readonly #writer = new BinaryWriter();
   #body: Uint8Array | null = null;
 
-  /** Whether a get has a similar deadline, because the server gives all the same time. */
+  /** Whether a get may join the batch. Its deadline must be similar, because the server gives the batch one timeout. */
   takes({ deadlineMs, timeoutMs }: TimeLimit): boolean {
     const first = this.gets[0] as BatchedGet;
     return Math.abs(deadlineMs - first.deadlineMs) <= Math.min(timeoutMs, first.timeoutMs) / 4;
@@ -80,7 +80,7 @@ export class GetBatch implements Sendable {
   }
 
   noteSent(): void {
-    // Nothing follows a read.
+    // Reads are not part of the write order.
   }
 
   tracedCalls(): readonly TracedCall[] {

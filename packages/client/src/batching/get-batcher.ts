@@ -22,29 +22,30 @@ import { BatchedGet, GetBatch } from './get-batch.ts';
 
 type GetRoute = Route & {
   readonly connection: Route['connection'] & {
-    /** Present if `unary` can send a GET_MANY. False if the get that is being made must go alone nevertheless. */
+    /** Present if `unary` can send a GET_MANY. False if the current get must nevertheless be sent alone. */
     readonly takesGetMany?: boolean;
     /** The member runs in this thread. */
     readonly isLocal?: true;
   };
 };
 
-/** With more gets in a batch, client and member would wait for each other. */
+/** Larger batches would prevent pipelining: client and member would take turns being idle. */
 const getsMax = 128;
-/** A member in this thread answers fewer gets more quickly one by one. */
+/** For a member in this thread, a batch is faster than single gets only from this size on. */
 const localGetsMin = 12;
 /** Half of what a member puts into a response. Gets that do not fit need a second round trip. */
 const responseBytes = 512 * 1024;
-/** By how much each entry lowers the size that the next ones are expected to have. */
+/** The factor by which the expected entry size decays with each entry. */
 const sizeDecay = 0.99;
-/** The get of a longer key is a call of its own, so that every batch fits into a message. */
+/** A get with a longer key is sent as a separate call, so that every batch fits into a message. */
 const keyMaxBytes = 1024;
 /** The most bytes for the tag and the length of a key. */
 const overheadMaxBytes = 3;
 
 /**
- * Sends the linearizable gets of one iteration of the event loop together, except the first, which does not wait. That is their common
- * first attempt. Each get that it leaves unanswered continues as an ordinary call, so it is retried, and fails, like one.
+ * Batches the linearizable gets of one iteration of the event loop. The first get is sent at once, outside the batch.
+ * Sending the batch counts as the first attempt of each get in it. A get that the batch leaves unanswered continues as
+ * an ordinary call, with the usual retries and errors.
  */
 export class GetBatcher {
   readonly #caller: Caller;
@@ -53,7 +54,7 @@ export class GetBatcher {
   #iteration: 'new' | 'batches' | 'single' = 'new';
   /** Where the first get of this iteration has gone. */
   #route: Route | null = null;
-  /** When to try a batch again after a server has not known it, by the clock. */
+  /** When to try a batch again, after a server has answered one with `unimplemented`. */
   #retryAtMs = -Infinity;
   /** The size of the largest recent entry. */
   #entryBytes = 0;
@@ -62,7 +63,10 @@ export class GetBatcher {
     this.#caller = caller;
   }
 
-  /** Reads a whole key. The key of the result lacks its first `prefixBytes`. Throws `invalid-argument`. */
+  /**
+   * Reads a key that includes its namespace prefix. Strips `prefixBytes` from the key of the result. Throws
+   * `invalid-argument`.
+   */
   get(key: Uint8Array, options: CallOptions, prefixBytes = 0): Promise<KeyValue | null> {
     const caller = this.#caller;
     const isShort = key.length <= Math.min(keyMaxBytes, caller.settings.requestMaxBytes - overheadMaxBytes);
@@ -93,7 +97,10 @@ export class GetBatcher {
     if (batch.gets.length >= Math.min(getsMax, responseBytes / this.#entryBytes)) this.#send();
   }
 
-  /** Unless the stream has deferred its message already, the batch joins the first get there, and they share a read index. */
+  /**
+   * Schedules the batch. Unless the stream has already deferred its message, the batch joins the first get in that
+   * message, and both share a read index.
+   */
   #beginIteration(route: GetRoute): void {
     this.#route = route;
     this.#iteration = this.#takesBatch(route) ? 'batches' : 'single';
@@ -107,7 +114,7 @@ export class GetBatcher {
     else defer(this.#caller.settings.clock, end);
   }
 
-  /** Ordinary calls know how to wait for a connection and a login. */
+  /** Whether a batch can be sent now. Only an ordinary call can wait for a connection or a login. */
   #takesBatch({ connection }: Route): boolean {
     const { login, clock } = this.#caller.settings;
     return (

@@ -1,12 +1,14 @@
 import type { Clock } from '../clock.ts';
 
-/** The two ways of a write without a result: to all voters in one round trip, or to the leader like any other write. */
+/**
+ * The two paths for a write without a result: to all voters in one round trip, or to the leader like any other write.
+ */
 export type Path = 'voters' | 'leader';
 
-/** A trial takes each path for at least this long, and for at least so many writes. */
+/** A trial takes each path for at least this long, and for at least this many writes. */
 const sampleMs = 120;
 const sampleWrites = 4;
-/** The writes of the first part of that time do not count: the cluster still works on those of the other path. */
+/** Writes at the start of a sample do not count, because the cluster still works on the other path's writes. */
 const settlingMs = 40;
 /** The time and the writes before the first trial. Both grow by `growth` with each trial, up to `spacingMax` times these. */
 const intervalMinMs = 250;
@@ -14,12 +16,12 @@ const intervalMinWrites = 8;
 const growth = 4;
 const spacingMax = 16;
 /**
- * The voters' path costs the cluster more, so it is left when its writes take nearly as long as the leader's. It is taken
- * again only when they are clearly quicker, or the noise of the trials would change the path all the time.
+ * The voters' path costs the cluster more, so the client leaves it when its latency is close to the leader's. The
+ * client returns only when it is clearly faster. This hysteresis keeps noisy trials from flipping the path.
  */
 const leaveRatio = 0.95;
 const returnRatio = 0.85;
-/** A pause of a process or an election distorts a trial, so none counts for more than this factor. */
+/** A process pause or an election distorts a trial, so the measured ratio is clamped to this factor. */
 const ratioMax = 2;
 
 /** The durations of the writes that a trial sends on one path. */
@@ -63,11 +65,12 @@ export class Sample {
 }
 
 /**
- * Chooses the quicker path. Now and then a trial sends all writes to the leader for a moment, and then all to the voters.
+ * Chooses the quicker path. Now and then a trial sends all writes to the leader for a moment, and then all to the
+ * voters.
  *
- * Trials begin at round times of day, so that all clients of a cluster make them together. If the processors are the limit,
- * a client that tried the voters alone would overtake the others and find that path quicker, although all are slower when
- * all take it. A wrong clock can only make the choice worse.
+ * Trials begin at round times of day, so that all clients of a cluster make them together. If CPU is the bottleneck, a
+ * client that tried the voters alone would overtake the other clients and find that path quicker, although all are
+ * slower when all take it. A wrong clock can only make the choice worse.
  */
 export class PathChoice {
   readonly #clock: Clock;
@@ -83,7 +86,7 @@ export class PathChoice {
     this.#clock = clock;
   }
 
-  /** The path for the next write. If it is a sample, the write should take its path and be counted in it. */
+  /** The path for the next write. If the result is a `Sample`, the write should take its path and be recorded in it. */
   next(): Path | Sample {
     const nowMs = this.#clock.nowMs();
     if (this.#trial === null && !this.#isTrialDue(nowMs)) return this.#chosen;

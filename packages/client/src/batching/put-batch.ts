@@ -23,14 +23,14 @@ import type { TracedCall } from '../diagnostics/messages.ts';
 const batchTags = { key: 26, value: 34 };
 const putTags = { key: 10, value: 18 };
 
-/** A member applies a batch without a pause. */
+/** The maximum size of a batch, which a member applies without yielding. */
 const putsMax = 1024;
 
 const anyPut = putCall(PutRequest.create());
 
 export type Entry = Pick<PutRequest, 'key' | 'value'>;
 
-/** A put that is in no batch yet. It has copies, because the caller may fill its arrays again at once. */
+/** A put that is in no batch yet. It copies key and value, because the caller may reuse its arrays at once. */
 export class WaitingPut implements Entry, TimeLimit {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -79,8 +79,8 @@ export class BatchedPut implements TimeLimit {
 }
 
 /**
- * Independent puts that travel as one operation, a PUT_MANY of the wire. Keys and values are encoded at once, so a caller
- * may fill its arrays again.
+ * Independent puts that are sent as one PUT_MANY operation. Keys and values are encoded at once, so a caller may reuse
+ * its arrays.
  */
 export class PutBatch implements Sendable {
   readonly path = operationsService.methods.execute.path;
@@ -89,7 +89,7 @@ export class PutBatch implements Sendable {
   readonly isOperation = true;
   readonly signal = undefined;
   readonly puts: BatchedPut[] = [];
-  /** The earliest of all puts. */
+  /** The earliest deadline of all puts. */
   deadlineMs = Infinity;
   /** The puts that came behind an unfinished write. No other put ever gets a predecessor. */
   readonly #successors: BatchedPut[] = [];
@@ -97,8 +97,8 @@ export class PutBatch implements Sendable {
   #body: Uint8Array | null = null;
 
   /**
-   * A batch costs the members as much as a hundred puts, so it grows with the calls that the client keeps in flight. But two
-   * must be under way, or client and members would wait for each other.
+   * A batch costs the members as much as a hundred puts, so its size grows with the client's calls in flight. The limit
+   * leaves room for two batches in flight, so that client and members work in parallel.
    */
   isFull(callsInFlight: number): boolean {
     return this.puts.length >= Math.min(putsMax, Math.max(operationsMax, callsInFlight / 2));
@@ -136,7 +136,10 @@ export class PutBatch implements Sendable {
     return this.puts.flatMap(({ trace }) => trace ?? []);
   }
 
-  /** Whether a put fits, is of the same session, and has a similar deadline, because the server gives all the same time. */
+  /**
+   * Whether a put may join the batch. It must fit, belong to the same client session, and have a similar deadline,
+   * because the server gives the batch one timeout.
+   */
   takes(bytes: number, { session }: WriteId, { deadlineMs, timeoutMs }: TimeLimit): boolean {
     const first = this.puts[0] as BatchedPut;
     if (this.#writer.length + bytes > requestsMaxBytes) return false;
@@ -171,7 +174,7 @@ export class PutBatch implements Sendable {
     return sequences.some((each) => each !== 0) ? { sequences } : undefined;
   }
 
-  /** One of the puts as a call of its own, without encoding it again. No put may be added afterwards. */
+  /** Turns one of the puts into a separate call, without encoding it again. No put may be added afterwards. */
   callAt(index: number, order: WriteOrder): PreparedCall<PutResponse> {
     const put = this.puts[index] as BatchedPut;
     const start = index === 0 ? 0 : (this.puts[index - 1] as BatchedPut).end;

@@ -68,7 +68,7 @@ export class RecordBatch implements RecordListener {
     return hasRoom && session === this.#session;
   }
 
-  /** Adds a put or a deletion that has its slot, and ends it. */
+  /** Adds a put or a deletion that already has its slot. The batch releases the slot when the write ends. */
   add(call: PreparedCall, { sequence, nonce }: WriteId, timestamp: number): Promise<void> {
     const writer = this.#writer.uint32(tags.write).fork();
     writer.uint32(tags.sequence).uint64(sequence).uint32(tags.nonce).uint32(nonce);
@@ -97,7 +97,7 @@ export class RecordBatch implements RecordListener {
     this.#sentMs = clock.nowMs();
     const patienceMs = this.#tracker.adaptiveTimeout.ms;
     this.lateAtMs = this.#sentMs + patienceMs;
-    // The leader needs time, too.
+    // Keep half of the remaining time for the fallback to the leader.
     const waitMs = Math.min(patienceMs, (this.#deadlineMs - this.#sentMs) / 2);
     this.#cancelTimer = clock.setTimer(waitMs, () => this.#giveUp());
     for (const stream of streams) stream.send(request, this);

@@ -9,7 +9,10 @@ const connectMs = 1_000;
 export type RecordListener = {
   /** From this time on, the answer is late. */
   readonly lateAtMs: number;
-  /** Gets a voter's answer to one message. If the stream ended without one, the voter has `refused` it unseen, or it is `lost`. */
+  /**
+   * Gets a voter's answer to one message. If the stream ended first, gets `refused` if the voter never processed the
+   * message, and otherwise `lost`.
+   */
   answered(response: RecordResponse | 'refused' | 'lost'): void;
 };
 
@@ -19,7 +22,7 @@ export class RecordStream {
   readonly #clock: Clock;
   #stream: MessageStream | null = null;
   #isClosed = false;
-  /** For the messages without an answer, in their order. */
+  /** The listeners of the unanswered messages, in the order of sending. */
   #listeners: RecordListener[] = [];
 
   constructor(connection: Connection, clock: Clock) {
@@ -28,8 +31,8 @@ export class RecordStream {
   }
 
   /**
-   * Whether the voter can be asked at once. One that owes a late answer cannot, which bounds the messages that wait for it.
-   * Without a connection, this connects for the next time.
+   * Whether the voter can be asked at once. False while an answer is overdue, which bounds the unanswered messages.
+   * Without a connection, starts to connect for later writes.
    */
   get isReady(): boolean {
     if (this.#connection.isReady) return this.#clock.nowMs() < (this.#listeners[0]?.lateAtMs ?? Infinity);
@@ -77,7 +80,7 @@ export class RecordStream {
       }
       if (next.value !== null && isRefusedUnseen(next.value)) end = 'refused';
     } catch {
-      // A malformed answer says nothing. The writes go to the leader.
+      // A malformed answer is no acknowledgement, so the writes go to the leader.
       stream.cancel();
     }
     this.#stream = null;

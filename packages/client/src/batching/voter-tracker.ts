@@ -8,23 +8,23 @@ import { parseEndpoint } from '../transport/endpoint.ts';
 import { AdaptiveTimeout } from './adaptive-timeout.ts';
 import { RecordStream } from './record-stream.ts';
 
-/** The shortest interval between two questions about the voters. */
+/** The shortest interval between two requests for the list of voters. */
 const describeIntervalMs = 1_000;
 
 /** The voters, and how many of them must acknowledge a write. */
 export type Voters = {
-  /** Tells whether they have changed. */
+  /** The voters' ids and addresses, for detecting a change. */
   readonly description: string;
   readonly ids: readonly bigint[];
   readonly streams: readonly RecordStream[];
   readonly needed: number;
-  /** The token with which the streams are opened. They need others after another login. */
+  /** The token with which the streams are opened. After a new login, the streams must be reopened. */
   readonly token: string | null;
 };
 
 /**
- * Knows whether the cluster takes one-round-trip writes, and who its voters are. It asks only when a write could not use
- * them, so an idle client asks nothing.
+ * Knows whether the cluster takes one-round-trip writes, and who its voters are. It asks the cluster only when a write
+ * could not use the voters, so an idle client asks nothing.
  */
 export class VoterTracker {
   readonly adaptiveTimeout = new AdaptiveTimeout();
@@ -33,7 +33,7 @@ export class VoterTracker {
   readonly #endpoints: EndpointSet;
   /** Connections to voters that are not among the client's endpoints, by address. */
   readonly #connections = new Map<string, Connection>();
-  /** The routes from which the voters have their other connections. */
+  /** The client's routes whose connections are also used to reach voters. */
   #routes: readonly Route[] = [];
   #voters: Voters | null = null;
   /** The timeline that the streams of the voters name. */
@@ -47,7 +47,7 @@ export class VoterTracker {
     this.#endpoints = caller.sender.endpoints;
   }
 
-  /** Whether the cluster took such writes when it was last asked. */
+  /** Whether the cluster offered one-round-trip writes when it was last asked. */
   get isOffered(): boolean {
     return this.#voters !== null;
   }
@@ -70,7 +70,7 @@ export class VoterTracker {
     this.#closeConnectionsExcept([]);
   }
 
-  /** A client with a `connect` of its own reaches only its endpoints, unless its connections say otherwise. */
+  /** A client with a custom `connect` reaches only its endpoints, unless its connections have `reachesAllMembers`. */
   get #reachesVoters(): boolean {
     const connection = this.#endpoints.routes[0]?.connection ?? {};
     return this.#settings.connect === null || 'reachesAllMembers' in connection;
@@ -84,14 +84,14 @@ export class VoterTracker {
     if (connection === null) return;
     this.#nextDescriptionMs = nowMs + describeIntervalMs;
     this.#describing = this.#learnVoters(connection)
-      // Without voters that can be understood and reached, the leader is asked for everything.
+      // If the voters cannot be parsed or reached, all writes go to the leader.
       .catch(() => this.#forgetVoters())
       .finally(() => {
         this.#describing = null;
       });
   }
 
-  /** A client that was told to use TLS ignores URLs without it: it would send them its password and its data. */
+  /** A client that uses TLS ignores URLs without TLS, where it would send its password and data in the clear. */
   async #learnVoters(connection: Connection): Promise<void> {
     const { token } = this.#settings.login;
     const { describe } = fastWritesService.methods;
@@ -111,11 +111,13 @@ export class VoterTracker {
     const streams = connections.map((each) => new RecordStream(each, this.#settings.clock));
     this.#voters = { description, ids, streams, needed, token };
     this.#historyId = this.#settings.login.historyId;
-    // This connects, so that the next write can use them.
+    // `ready` opens the connections, so that the next write can use the voters.
     this.ready();
   }
 
-  /** Two timelines can have the same voters, and their acknowledgements must not add up. */
+  /**
+   * Reopens the streams, because two timelines can have the same voters, whose acknowledgements must not be combined.
+   */
   #reopen(voters: Voters): void {
     this.#historyId = this.#settings.login.historyId;
     this.#voters = { ...voters, streams: voters.streams.map((stream) => stream.replace()) };

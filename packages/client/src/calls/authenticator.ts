@@ -8,10 +8,13 @@ import type { Route } from '../endpoints/route.ts';
 import type { Sender } from './sender.ts';
 import { inBackground } from '../diagnostics/call-context.ts';
 
-/** Six logins, the last of whose tokens is tried more often than a cluster has members. */
+/** Allows six logins. The last token is tried more often than a cluster has members: see `keepsToken`. */
 const proxiedRefusalsMax = 32;
 
-/** Waits for a token. All calls wait for the same login, each for as long as it can. Resolves to the reason it fails. */
+/**
+ * Waits for a token. All calls share one login, and each waits until its own deadline. Resolves to null on success, and
+ * otherwise to the failure.
+ */
 export async function logIn(
   sender: Sender,
   deadlineMs: number,
@@ -24,7 +27,7 @@ export async function logIn(
     login.renew((name, password) => authenticate(sender, name, password)),
   );
   void renewed.then((result) => {
-    // Each call gets an error of its own, because it puts its key into it.
+    // Each call gets its own copy of the error, because the call adds its key to the error.
     failure = result && withWait(restate(result, result.message), 'the login');
     ended.abort();
   });
@@ -34,7 +37,7 @@ export async function logIn(
     ? 'the function for the password has not returned'
     : 'no member has answered it';
   failure ??= sender.endpoints.waitedTooLong(`the login took too long: ${wait}`);
-  // The login has tried each endpoint only once. Another member than the one that refused it may soon take it.
+  // The login has tried each endpoint only once. After these errors, a later attempt or another member may succeed.
   const mayPass = failure.isOutage || failure.code === 'learner' || failure.code === 'corrupt';
   return { error: failure, advice: mayPass ? 'pause' : 'give-up' };
 }
@@ -45,14 +48,15 @@ export function refusalsMax({ connection }: Route): number {
 }
 
 /**
- * Whether a refused token is tried again, after so many earlier refusals. A member with a wrong clock accepts only its own
- * tokens, and a proxy may give every login to one member and every retry to another. So each new token gets twice the tries.
+ * Whether to try a refused token again, given the number of earlier refusals. A member with a wrong clock accepts only
+ * its own tokens, and a proxy may give every login to one member and every retry to another. So each new token gets
+ * twice the tries.
  */
 export function keepsToken({ connection }: Route, refusals: number): boolean {
   return connection.spreadsCalls === true && refusals > 0 && !Number.isInteger(Math.log2(refusals));
 }
 
-/** Whether a retry may help after a member refused something for which this token was sent. Drops the token unless it `isKept`. */
+/** Whether a retry may help after a member refused a request with this token. Drops the token unless `isKept`. */
 export function mayLogInAgain(
   sender: Sender,
   { error, advice }: CallFailure,
@@ -60,15 +64,16 @@ export function mayLogInAgain(
   isKept = false,
 ): boolean {
   const { login, tls } = sender.settings;
-  // A certificate is a login at the beginning of each call, but only if the member has authentication on by then.
+  // With a client certificate, each call logs in implicitly, but only if the member has authentication on when the call
+  // begins. So a retry may succeed.
   if (advice === 'log-in') return isKept || login.refused(token) || tls.hasCertificate;
-  // Authentication was off, and is on now. The member has taken the client for the user whom its certificate names.
+  // Authentication was off, and is on now. Without a token, the member used the user named in the client's certificate.
   return token === null && error.code === 'permission-denied' && login.refused(token);
 }
 
 /**
- * Exchanges a password for a token. Resolves to null if authentication is off, or the members have none. It tries each
- * endpoint once, because the calls that wait for the login retry it.
+ * Exchanges a password for a token. Resolves to null if authentication is off, or the members do not implement it.
+ * Tries each endpoint only once, because the waiting calls retry the login.
  */
 async function authenticate(sender: Sender, name: string, password: string): Promise<string | null> {
   const { settings } = sender;

@@ -23,7 +23,7 @@ export class CallLimiter {
   /** While calls wait, a round lasts until as many calls have ended as were in flight at its start. */
   #roundSinceMs = 0;
   #roundLeft = 0;
-  /** The length of the round before this one. 0 in the first. */
+  /** The duration of the previous round. 0 during the first round. */
   #earlierRoundMs = 0;
 
   constructor(callsMax: number, queuedMax: number, clock: Clock) {
@@ -44,7 +44,7 @@ export class CallLimiter {
     return this.#limit;
   }
 
-  /** Calls in flight keep their slots. */
+  /** Changes the limit. Calls in flight keep their slots. */
   resize(limit: number): void {
     this.#limit = limit;
     this.#admitWaiting();
@@ -101,13 +101,16 @@ export class CallLimiter {
     this.#roundLeft = this.#active;
   }
 
-  /** At the end of a round, returns how long a call holds its slot. Otherwise returns 0. */
+  /**
+   * Counts a finished call. At the end of a round, returns the estimated time that a call holds its slot. Otherwise
+   * returns 0.
+   */
   #countEnd(): number {
     if ((this.#roundLeft -= 1) > 0) return 0;
     const earlierMs = this.#earlierRoundMs;
     const roundMs = this.#clock.nowMs() - this.#roundSinceMs;
     this.#beginRound(roundMs);
-    // One long round may have met a stall that is over. It counts alone only if an overload has lowered the limit.
+    // One long round may be due to a past stall, so take the shorter of two, unless overload has lowered the limit.
     return this.#limit < this.#callsMax ? roundMs : Math.min(roundMs, earlierMs);
   }
 

@@ -4,20 +4,23 @@ import type { Span } from '../sessions/written-keys.ts';
 
 type KeySpan = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
 
-/** Further writes of one run are not noted. */
+/** The maximum number of puts, and of deletions, that are recorded for one run. */
 const notedMax = 1_024;
 
 const current = new AsyncLocalStorage<DirectWrites>();
-/** The functions that are running in this process. */
+/** The number of transaction callbacks that are running in this process. */
 let running = 0;
 
-/** The writes that the function of a transaction or an update makes through the client, with their whole keys. */
+/**
+ * Records the writes that the callback of a transaction or update makes directly with the client. Keys include the
+ * namespace prefix.
+ */
 export class DirectWrites {
   readonly puts: KeySpan[] = [];
   readonly deletions: KeySpan[] = [];
   readonly #client: object;
   readonly #snapshot: { readonly hasBegun: boolean };
-  /** The function that has called this one's transaction. */
+  /** The record of the enclosing callback, if this transaction is nested in another. */
   #outer: DirectWrites | undefined;
   #isRunning = false;
 
@@ -26,7 +29,10 @@ export class DirectWrites {
     this.#snapshot = snapshot;
   }
 
-  /** Those of the present code. A write before a function's first read is in its snapshot, so it does not count for that one. */
+  /**
+   * Returns the records of the callbacks that enclose the calling code. Skips a callback that has not begun to read,
+   * because its snapshot will include the write.
+   */
   static of(client: object): readonly DirectWrites[] | null {
     if (running === 0) return null;
     const found: DirectWrites[] = [];
@@ -44,12 +50,12 @@ export class DirectWrites {
     } finally {
       this.#isRunning = false;
       this.#outer = undefined;
-      // With Node.js 22, a storage that is enabled slows down every promise of the process.
+      // In Node.js 22, an enabled AsyncLocalStorage slows down every promise in the process.
       if ((running -= 1) === 0) current.disable();
     }
   }
 
-  /** Notes a put or a deletion. What a transaction writes depends on its answer. */
+  /** Records a put or a deletion. A transaction's writes depend on its response, so `noteTransaction` records those. */
   noteRequest(path: string, request: object): void {
     if (path === kvService.methods.txn.path) return;
     add(path === kvService.methods.deleteRange.path ? this.deletions : this.puts, request as Span);

@@ -6,13 +6,16 @@ import { tryUntilDone } from './retries.ts';
 import type { Sender } from './sender.ts';
 import { inBackground } from '../diagnostics/call-context.ts';
 
-/** The longest delay of an error, and how long an answer is used for further errors, in milliseconds. */
+/** How long an error may be delayed by the query for the largest prefixes, and how long the answer is cached. */
 const waitMaxMs = 500;
 const keptMs = 5_000;
-/** The question is cancelled before this time: after a timeout, the client would avoid a leader that only measures. */
+/**
+ * The query is cancelled long before this timeout. A timeout would make the client avoid a leader that is only busy
+ * measuring.
+ */
 const timeoutMs = 60_000;
 
-/** Adds the largest prefixes to the hint of `database-full`. The server's message must stay that of etcd. */
+/** Adds the largest prefixes to the hint of `database-full`. The server's message must stay identical to etcd's. */
 export class FullDatabase {
   readonly #sender: Sender;
   readonly #settings: Settings;
@@ -23,7 +26,10 @@ export class FullDatabase {
     this.#settings = sender.settings;
   }
 
-  /** Resolves to the error to throw instead. It is the same if the call has no time left, or nothing can be added. */
+  /**
+   * Resolves to the error to throw instead. That is `error` itself if the call has no time left, or nothing can be
+   * added.
+   */
   async explain(error: QuorateError, deadlineMs: number): Promise<QuorateError> {
     const nowMs = this.#settings.clock.nowMs();
     if (deadlineMs - nowMs < waitMaxMs) return error;
@@ -52,7 +58,8 @@ export class FullDatabase {
       const call = new PreparedCall(unary, limit, late.signal, settings.requestMaxBytes);
       return describeUsage(await tryUntilDone(this.#sender, call));
     } catch (error) {
-      // The user may not know them, the server is etcd or older, or it still measures. The refusal is the error to report.
+      // The user may lack the permission, the server may be etcd or an older release, or the measurement may be
+      // unfinished. Report `database-full` without the prefixes.
       if (error instanceof QuorateError) return '';
       throw error;
     } finally {

@@ -30,19 +30,30 @@ export type UnaryCall<Request, Response> = {
   readonly method: UnaryMethod<Request, Response>;
   readonly request: Request;
   readonly kind: CallKind;
-  /** `leader`: the leader if it is known, else any member. `any`: the members in turn. Otherwise only this endpoint. */
+  /**
+   * `leader`: the leader if it is known, else any member. `any`: the members in turn. A `Route`: only that endpoint.
+   */
   readonly to: 'leader' | 'any' | Route;
-  /** By which it travels on the stream of operations, for a method that not every member has there. */
+  /**
+   * The operation under which the call is sent on the operation stream. Set for a method that only some members accept
+   * there.
+   */
   readonly operation?: OperationMethod | undefined;
-  /** The timeline whose revisions the request names. After a restore it is not retried, and rejects with `conflict`. */
+  /**
+   * The timeline whose revisions the request names. After a restore the call is not retried, and rejects with
+   * `conflict`.
+   */
   readonly readIn?: Timeline | undefined;
 };
 
-/** When a call ends, by the client's clock, and how much time it had at first. */
+/** A call's deadline on the client's clock, and the timeout from which the deadline was computed. */
 export type TimeLimit = {
   readonly deadlineMs: number;
   readonly timeoutMs: number;
-  /** The published call whose time this is. It travels here, because a queued request continues in the context of another. */
+  /**
+   * The traced call that owns this deadline. It is passed explicitly, because a queued request resumes in another
+   * call's async context.
+   */
   readonly trace: TracedCall | null;
 };
 
@@ -52,9 +63,7 @@ export function timeLimitOf(options: CallOptions, settings: Settings): TimeLimit
   return { deadlineMs: settings.clock.nowMs() + timeoutMs, timeoutMs, trace: currentCall() };
 }
 
-/**
- * If there are several endpoints, a read waits for one of them for half of its remaining time, and at least this long.
- */
+/** With several endpoints, an attempt that may be retried gets half of the remaining time, but at least this long. */
 const attemptMinMs = 1_000;
 
 /** During an upgrade, some members of a cluster have these services, or all their methods, and others do not. */
@@ -65,9 +74,9 @@ const newerServices = [authService, browseService, versionsService].map(
 /**
  * A call with its request and its limits, for all its attempts.
  *
- * Everything that waits for an answer is an instance of a class, and no object literal. When V8 sees that the objects of a
- * literal survive a collection, it creates all later ones in its old generation. There they keep the rest of their call
- * alive until the next full collection, which took a quarter of a busy client's time.
+ * Everything that waits for an answer is an instance of a class, not an object literal. When V8 sees that the objects
+ * of a literal survive a collection, it creates all later objects of that literal in its old generation. There they
+ * keep the rest of their call alive until the next full collection, which took a quarter of a busy client's time.
  */
 export class PreparedCall<Response extends object = object, Request extends object = object>
   implements Sendable
@@ -81,14 +90,17 @@ export class PreparedCall<Response extends object = object, Request extends obje
   readonly signal: AbortSignal | undefined;
   readonly readIn: Timeline | undefined;
   readonly isOperation: boolean;
-  /** A call about the member at one endpoint is how tools find out that endpoints belong to different clusters. */
+  /**
+   * Whether to skip the check of the cluster id. Tools query single endpoints to find out that they belong to different
+   * clusters.
+   */
   readonly isForAnyCluster: boolean;
   readonly wantsSession: boolean;
   /** The id of a write in the client session. Null for other calls, and if the cluster has no sessions. */
   writeId: WriteId | null = null;
-  /** Null unless it writes keys. */
+  /** Null unless the call writes keys. */
   ticket: WriteTicket | null = null;
-  /** The last attempt that may have had an effect, or null. */
+  /** The error of the last attempt that may have taken effect, or null. */
   uncertain: QuorateError | null = null;
   /** The timeline that the client had when it sent the latest attempt. */
   named = noHistory;
@@ -112,7 +124,8 @@ export class PreparedCall<Response extends object = object, Request extends obje
     this.to = to;
     this.deadlineMs = deadlineMs;
     this.timeoutMs = timeoutMs;
-    // An attempt that runs out of time has an unknown outcome, which is worse than the known error of the last attempt.
+    // Do not retry a write with less time left. The retry could time out, and so replace a definite error with an
+    // unknown outcome.
     this.retryMinMs = kind === 'read' ? 0 : 2 * answerMarginMs(timeoutMs);
     this.trace = trace;
     this.signal = signal;
@@ -130,7 +143,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
     }
   }
 
-  /** Whether another member may have the method if one does not. */
+  /** Whether another member may have the method if one member lacks it. */
   get differsByRelease(): boolean {
     return newerServices.some((service) => this.path.startsWith(service));
   }
@@ -146,8 +159,9 @@ export class PreparedCall<Response extends object = object, Request extends obje
   }
 
   /**
-   * Nothing may follow a write without a session: it is a gRPC call of its own, and etcd runs those concurrently. A proxy
-   * keeps no order among any such calls.
+   * Records the attempt, so that later writes may be pipelined behind it. A write without a client session is not
+   * recorded: it is a separate gRPC call, and etcd runs those concurrently. Behind a proxy, no separate gRPC calls keep
+   * their order.
    */
   noteSent(order: WriteOrder, route: Route): void {
     if (!this.isOperation && route.connection.spreadsCalls === true) return;
@@ -158,7 +172,9 @@ export class PreparedCall<Response extends object = object, Request extends obje
     return this.trace === null ? [] : [this.trace];
   }
 
-  /** The request, for the message of an error. It is empty if it is nested too deep for anybody to decode it. */
+  /**
+   * Decodes the request for an error message. Returns an empty object if the request is nested too deeply to decode.
+   */
   decodeRequest(): object {
     try {
       return this.#method.request.decode(this.body);
@@ -184,13 +200,17 @@ export class PreparedCall<Response extends object = object, Request extends obje
     return decodeAnswer(this.#method.response, body, endpoint, this.#kind === 'read' ? 'none' : 'unknown');
   }
 
-  /** The next attempt. A call that may be retried leaves time for another one of so many endpoints. */
+  /**
+   * Builds the next attempt. If the call may be retried and there are several `endpoints`, the attempt leaves time to
+   * fail over.
+   */
   attempt(nowMs: number, endpoints: number, order: WriteOrder): UnaryAttempt {
     const { ticket, writeId } = this;
     const stamp = writeId?.stamp(ticket === null ? undefined : order.predecessors(ticket, writeId)) ?? null;
     const isLast = typeof this.to !== 'string' || endpoints === 1 || this.kind === 'write';
     const timeoutMs = attemptTimeoutMs(this.deadlineMs - nowMs, isLast);
-    // When a member stops, the writes on its stream have an unknown outcome. A call of its own is finished or refused.
+    // Send a write without a client session as a separate gRPC call. A stopping member finishes or refuses such a call,
+    // whereas the writes on its operation stream get an unknown outcome.
     return new Attempt(this, timeoutMs, stamp, this.kind === 'write' ? null : this.#operation);
   }
 }
@@ -210,7 +230,7 @@ export function decodeAnswer<Response>(
   }
 }
 
-/** The time for an attempt. Unless it is the last one, it leaves time for another. */
+/** The timeout of an attempt. Unless the attempt is the last, it leaves time for a retry. */
 export function attemptTimeoutMs(remainingMs: number, isLast: boolean): number {
   const wholeMs = Math.max(1, remainingMs);
   return isLast ? wholeMs : Math.min(wholeMs, Math.max(wholeMs / 2, attemptMinMs));

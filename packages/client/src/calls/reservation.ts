@@ -5,17 +5,17 @@ import { timeLimitOf } from './prepared-call.ts';
 import type { Sender } from './sender.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
 
-/** Keys, and ranges without their end. */
+/** Keys and ranges. A range excludes `rangeEnd`. */
 export type ReservedKeys = readonly (Bytes | { readonly key: Uint8Array; readonly rangeEnd: Uint8Array })[];
 
 /**
- * Keeps the position of a write that awaits something before its request, or that makes several requests, one at a time.
- * Later writes to its keys wait until it is disposed of. Calls through it are ordinary ones from then on. One that is made
- * inside `write` of another has the position of that one.
+ * Holds a position in the write order for a write that awaits something before its request, or that makes several
+ * requests in sequence. Later writes to its keys wait until the reservation is disposed of. After that, calls through
+ * it are ordinary calls. A reservation created inside another reservation's `write` shares the outer position.
  */
 export class Reservation implements Disposable {
   readonly #sender: Sender;
-  /** False inside a reservation that makes further calls. */
+  /** False if this reservation is nested in one that will make further calls. */
   readonly #mayBeLast: boolean;
   #ticket: WriteTicket | null;
 
@@ -30,7 +30,7 @@ export class Reservation implements Disposable {
     ({ ticket: this.#ticket, isLast: this.#mayBeLast } = sender.order.reserve(spans));
   }
 
-  /** Whether a later write is waiting for it, and so using up its own time limit. */
+  /** Whether a later write is waiting for this reservation, and so using up its own timeout. */
   get isAwaited(): boolean {
     for (let link = this.#ticket?.links ?? null; link !== null; link = link.later)
       if ((link.later?.ticket.wait ?? null) !== null || (link.ticket.barred?.size ?? 0) > 0) return true;
@@ -45,10 +45,9 @@ export class Reservation implements Disposable {
   }
 
   /**
-   * `call` should begin one write at once. With `isLast`, later writes may be sent behind that one.
-   *
-   * A program may have wrapped the client's method so that it awaits something first. The write would then wait for its own
-   * reservation, so that ends here.
+   * Runs `call`, which should begin one write synchronously. With `isLast`, later writes may be pipelined behind that
+   * write. If `call` begins no write, the reservation ends. A program may have wrapped the client's method so that it
+   * awaits something first, and the write would then deadlock with its own reservation.
    */
   write<Result>(call: () => Result, isLast = false): Result {
     if (this.#ticket === null) return call();
@@ -62,7 +61,10 @@ export class Reservation implements Disposable {
   }
 }
 
-/** The adapters find reservations under this symbol, because their client may be of another copy of this package. */
+/**
+ * Lets the adapters create reservations. The symbol is global, because their client may come from another copy of this
+ * package.
+ */
 export function offerReservations(client: object, caller: Caller): void {
   const value = (keys: ReservedKeys): Reservation => new Reservation(caller, keys);
   Object.defineProperty(client, Symbol.for('quorate.reserve'), { value });

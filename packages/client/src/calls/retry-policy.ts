@@ -12,13 +12,13 @@ import type { PreparedCall } from './prepared-call.ts';
  * in rounds, with a pause after each round.
  */
 export class RetryPolicy {
-  /** The endpoints of this round. */
+  /** The endpoints tried in this round. */
   tried = noRoutes;
-  /** The errors of those that were not available. */
+  /** The `unavailable` errors of this round. */
   #unavailable: QuorateError[] = [];
   #pauses = 0;
   #mostUseful: QuorateError | null = null;
-  /** The latest attempt that ran out of time. */
+  /** The error of the latest attempt that timed out. */
   #timeout: QuorateError | null = null;
   readonly #call: PreparedCall;
   readonly #settings: Settings;
@@ -62,7 +62,7 @@ export class RetryPolicy {
     return pauseMs;
   }
 
-  /** The refusal of one member does not explain the time that the call has waited for another. */
+  /** Appends the timeout at another member to the message, because one member's refusal does not explain the wait. */
   #withTimeout(error: QuorateError): QuorateError {
     const timeout = this.#timeout;
     const isOfOneMember = error.code === 'unavailable' || error.code === 'learner';
@@ -79,9 +79,9 @@ export class RetryPolicy {
 }
 
 /**
- * Chooses the error to report after several attempts. A missing leader is more useful to know than an unreachable
- * member, that more than a learner, which says nothing about the voters, and that more than a timeout. Of two equally
- * useful errors, the newer one is reported.
+ * Chooses the error to report after several attempts. From most to least useful: any other error, such as a missing
+ * leader; an unreachable member; a learner, which says nothing about the voters; a timeout. Of two equally useful
+ * errors, the newer one is reported.
  */
 function moreUseful(earlier: QuorateError | null, error: QuorateError): QuorateError {
   return earlier === null || rank(error) >= rank(earlier) ? error : earlier;

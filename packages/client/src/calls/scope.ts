@@ -1,9 +1,9 @@
-/** Something that goes on until it is ended, such as the renewals of a lease. */
+/** Background work that runs until it is stopped, such as the renewals of a lease. */
 export type Ongoing = { abandon(): void };
 
 /**
- * What a client or a namespace has started, with all that its own namespaces have. A parent knows only these things, and not
- * its namespaces. So a namespace in which nothing goes on is garbage without being closed.
+ * The background work of a client or a namespace, including that of nested namespaces. A parent references only the
+ * work, not its namespaces. So an idle namespace can be garbage-collected without being closed.
  */
 export class Scope {
   readonly #parent: Scope | null;
@@ -18,7 +18,7 @@ export class Scope {
     return this.#isClosed || this.#parent?.isClosed === true;
   }
 
-  /** `close` abandons it, unless it was deleted before. In a closed scope it is abandoned at once. */
+  /** Registers work that `close` will abandon, unless it is deleted first. A closed scope abandons the work at once. */
   add(thing: Ongoing): void {
     if (this.isClosed) return thing.abandon();
     (this.#ongoing ??= new Set()).add(thing);

@@ -5,15 +5,15 @@ import type { CallFailure } from '../transport/call-failure.ts';
 import type { Route } from '../endpoints/endpoint-set.ts';
 import type { Sender } from './sender.ts';
 
-/** A stream to an endpoint, with the token of its user, or the reason why it could not be opened. */
+/** A stream to an endpoint, with the auth token that it uses, or the reason why the stream could not be opened. */
 export type OpenedStream = { readonly route: Route; readonly token: string | null } & (
   | { readonly stream: MessageStream; readonly failure: null }
   | { readonly stream: null; readonly failure: CallFailure }
 );
 
 /**
- * Logs in, connects, and opens a stream. It makes one attempt, because only the user of the stream knows how to continue
- * it. That user must pass a failure of the stream to `streamFailed`.
+ * Logs in, connects, and opens a stream. Makes one attempt, because only the caller knows how to resume the stream. The
+ * caller must pass a failure of the stream to `streamFailed`.
  */
 export async function openStream(
   sender: Sender,
@@ -33,8 +33,8 @@ export async function openStream(
 }
 
 /**
- * Reports that a stream has failed, and translates the failure. With the advice `log-in`, open another one. `refusals` counts
- * the streams before it that ended with that advice.
+ * Reports that a stream has failed, and translates the failure. With the advice `log-in`, the caller should open a new
+ * stream. `refusals` counts the earlier streams that ended with that advice.
  */
 export function streamFailed(
   sender: Sender,

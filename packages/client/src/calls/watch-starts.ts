@@ -9,7 +9,7 @@ import type { Sender } from './sender.ts';
 /** A watch that starts with the next change, and that no member has created yet. */
 export interface StartingWatch {
   readonly request: Span;
-  /** Makes it start with the first change after the revision of a read. */
+  /** Makes the watch start with the first change after the revision of a read. */
   startAfter(revision: number, clusterId: ResponseHeader['clusterId'], generation: number): void;
 }
 
@@ -17,11 +17,11 @@ export interface StartingWatch {
 const comparedMax = 32;
 
 /**
- * Keeps a client's writes from overtaking the watches that it has opened before them.
+ * Keeps a client's writes from overtaking the watches that the client opened earlier.
  *
- * A watch may go to a distant member, which applies a later write before it gets the request for the watch. So a write to a key
- * of such a watch first reads the revision, and the watch starts there. The read takes the way of the write, so a member that
- * hangs with the watch delays nothing. Other writes do not wait.
+ * A watch may go to a distant member, which applies a later write before it gets the request for the watch. So a write
+ * to a key of such a watch first reads the revision, and the watch starts there. The read takes the same route as the
+ * write, so a hung member that got the watch does not delay the write. Other writes do not wait.
  */
 export class WatchStarts {
   readonly #sender: Sender;
@@ -42,8 +42,9 @@ export class WatchStarts {
   }
 
   /**
-   * Resolves when no watch that is open now can miss the write. Null if that is so already. Without a ticket the write may change
-   * any key. The write must have its slot, which the read uses. Rejects like a read in an outage.
+   * Resolves when no watch that is open now can miss the write. Returns null if there is no need to wait. Without a
+   * ticket the write may change any key. The write must have its slot, which the read uses. Rejects like a read in an
+   * outage.
    */
   before(
     ticket: WriteTicket | null,
@@ -75,7 +76,10 @@ export class WatchStarts {
     }
   }
 
-  /** Undefined if the cluster refuses the key. It then refuses the watch too, which is no reason to fail the write. */
+  /**
+   * Resolves to undefined if the cluster refuses the key. The cluster then refuses the watch too, which is no reason to
+   * fail the write.
+   */
   async #readRevision(
     watch: StartingWatch,
     limit: TimeLimit,
@@ -104,7 +108,7 @@ export class WatchStarts {
 }
 
 function mayChange({ links, ranges }: WriteTicket, watched: Span): boolean {
-  // A ticket has no keys if the client keeps no order of writes.
+  // A ticket has no keys if the client does not order its writes.
   if (ranges !== null || links === null) return true;
   for (let link: typeof links | null = links; link !== null; link = link.sibling) {
     if (isRange(watched) ? covers(watched, link.key) : link.hash === hashOf(watched.key)) return true;

@@ -6,39 +6,44 @@ import { CallLimiter } from './call-limiter.ts';
 const windowMin = 4;
 /** The window stops doubling once writes spend this share of their spare time in queues. */
 const queuedShare = 1 / 6;
-/** Then it gains one slot in so many round trips. */
+/** After that, the window gains one slot per this many round trips. */
 const slowRounds = 4;
-/** An answer that takes this share of the timeout longer than the one before it has met a stall or a longer route, and not a queue. */
+/**
+ * If latency jumps by this share of the timeout between two answers, the cause is a stall or a longer route, not a
+ * queue.
+ */
 const jumpShare = 1 / 20;
-/** Answers that have become slower by this share of the timeout, without a jump, come from a queue that will soon time out. */
+/**
+ * If latency has grown by this share of the timeout without a jump, a queue is growing and writes will soon time out.
+ */
 const agedShare = 0.3;
-/** With more writes in flight, one that waits long is more likely in their queue than at a member that hangs. */
+/** With more writes in flight than this, a slow write is more likely queued than stuck at a hung member. */
 const busyWrites = 16;
 
 /** A write in flight. The window notes when it let the write pass. */
 export type WindowedWrite = { admittedMs: number };
 
 /**
- * Limits the writes in flight after writes have timed out, were refused, or have aged in a growing queue.
+ * A congestion window: limits the writes in flight after a write has timed out, was refused as overload, or has aged in
+ * a growing queue. Each of these events halves the window, and an answer adds at most one slot.
  *
- * Writes that were sent wait in queues that the client cannot see: in its socket, on a slow link, or at a server that refuses
- * nothing. If `callsMax` of them take longer than their timeout, each is executed only after it has been given up. So the
- * excess waits here, where it can be refused without an effect.
+ * Sent writes wait in queues that the client cannot see: in its socket, on a slow link, or at a server that refuses
+ * nothing. If `callsMax` writes take longer than their timeout, each is executed only after the client has given up on
+ * it. So the excess waits here, where it can be refused without effect.
  *
- * Each of these halves the window, and an answer adds one slot. No answer shrinks a window that limits, however slow
- * it is: on a long or uneven round trip, the window would never recover.
+ * While the window limits, a slow answer never shrinks it: with a long or uneven round trip, it would never recover.
  */
 export class WriteWindow {
   readonly #clock: Clock;
   readonly #callsMax: number;
   readonly #slots: CallLimiter;
-  /** The longest timeout since no write was in flight. */
+  /** The longest timeout of any write since the window was last empty. */
   #timeoutMs = 0;
   /** How long the latest answer took. 0 after a timeout. */
   #latestMs = 0;
-  /** The quickest answer since the last outage. */
+  /** The lowest latency since the last outage. */
   #quickestMs = Infinity;
-  /** The quickest answer since the last jump. */
+  /** The lowest latency since the last jump: see `jumpShare`. */
   #baseMs = Infinity;
   /** Whether the limit is below `callsMax`. */
   #isLimiting = false;
@@ -46,7 +51,7 @@ export class WriteWindow {
   #answeredMs = -Infinity;
   /** When a write showed that nothing had been answered for half of the timeout. The writes then in flight have met a stall. */
   #stalledMs = -Infinity;
-  /** When the limit was last set. It is forgotten two timeouts later. */
+  /** When the limit was last set. The limit is lifted two timeouts later. */
   #resizedMs = 0;
 
   constructor({ callsMax, clock }: { readonly callsMax: number; readonly clock: Clock }) {
@@ -73,7 +78,7 @@ export class WriteWindow {
     return wait?.then(() => void (write.admittedMs = this.#clock.nowMs())) ?? null;
   }
 
-  /** Called for a write that was refused as too much, or timed out. Those in flight with it do not halve the window again. */
+  /** Halves the window for a write that signals overload. Writes admitted before the halving do not halve it again. */
   halve({ admittedMs }: WindowedWrite): void {
     if (admittedMs <= this.#halvedMs) return;
     this.#halvedMs = this.#clock.nowMs();
@@ -81,8 +86,8 @@ export class WriteWindow {
   }
 
   /**
-   * Whether a write whose answer was lost has too little time for another attempt. A new leader that got the whole queue of an
-   * overloaded one would execute each write just after its deadline.
+   * Whether a write whose answer was lost has too little time for another attempt. A new leader that got the whole
+   * queue of an overloaded leader would execute each write just after its deadline.
    */
   isTooLate({ deadlineMs, timeoutMs }: Deadline): boolean {
     return this.#isLimiting && deadlineMs - this.#clock.nowMs() < Math.min(this.#latestMs, timeoutMs / 2);
@@ -92,7 +97,8 @@ export class WriteWindow {
     const nowMs = this.#clock.nowMs();
     const tookMs = nowMs - write.admittedMs;
     const isSilent = Math.min(tookMs, nowMs - this.#answeredMs) > this.#timeoutMs / 2;
-    // Only the first timeout of a silence counts, because writes that share a slow link all time out, too, round after round.
+    // Only the first timeout without any answer counts as a stall. On a slow link, all writes time out too, but
+    // repeatedly.
     if (isSilent && (end === 'answered' || this.#stalledMs <= this.#answeredMs)) this.#stalledMs = nowMs;
     if (end === 'timed-out') this.#noteTimeout(write, tookMs);
     else if (end === 'answered') this.#noteAnswer(write, tookMs, nowMs);
@@ -107,7 +113,7 @@ export class WriteWindow {
   #noteTimeout(write: WindowedWrite, tookMs: number): void {
     const { active, limit } = this.#slots;
     this.#latestMs = 0;
-    // An impatient write must not limit the others.
+    // A write with a much shorter timeout must not shrink the window for all writes.
     if (tookMs < this.#timeoutMs / 3) return;
     if (!this.#isLimiting && (active <= windowMin || write.admittedMs < this.#stalledMs)) return;
     if (limit <= windowMin) {
@@ -115,7 +121,7 @@ export class WriteWindow {
       this.#quickestMs = Infinity;
       this.#slots.expectSlowAnswers();
     }
-    // The cluster may still work on this write, so no other takes its slot.
+    // The cluster may still work on this write, so do not give its slot to another write.
     this.#resize(Math.min(limit, active - 1));
     this.halve(write);
   }

@@ -4,12 +4,17 @@ import type { Lease } from '../keys/lease.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { cancelled } from '../quorate-error.ts';
 
-/** The turns for each key, in order. They belong to the lease, because several clients may use it. */
+/**
+ * For each lease and key, the calls that take turns to create the key, in order. The map is indexed by lease, because
+ * several clients may use the same lease.
+ */
 const turnsOf = new WeakMap<Lease, Map<string, Set<LinkedSignal>>>();
 
 /**
- * Waits until no other call tries to create this key, and returns the idempotent function that ends the turn. All calls with one
- * lease and name need the same key. If two sent their requests together and lost the answers, neither would know whose it is.
+ * Waits until no other call is trying to create this key. Resolves to an idempotent function that ends the turn.
+ *
+ * All calls with the same lease and name need the same key. If two of them sent their requests concurrently and lost
+ * the answers, neither would know which call had created the key.
  */
 export async function awaitEntryTurn(
   lease: Lease,

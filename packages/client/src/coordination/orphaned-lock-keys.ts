@@ -8,17 +8,23 @@ import { Transaction } from '../keys/transaction.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 
-/** The creation revisions of the latest key that a call has claimed, and of the latest that was found without a call. */
+/**
+ * `claimed` is the creation revision of the latest key that a call has claimed. `orphaned` is that of the latest key
+ * that a sweep found unclaimed.
+ */
 type Sweep = { claimed: number; orphaned: number; running?: LinkedSignal };
 
-/** The sweeps of each key. They belong to the lease, because several clients may use it. */
+/** The sweep of each key. The map is indexed by lease, because several clients may use the same lease. */
 const sweepsOf = new WeakMap<Lease, Map<string, Sweep>>();
 
-/** The pause doubles with each check that succeeds. Together they last 17 minutes, longer than TCP retransmits. */
+/** The pause doubles after each successful check. The checks span 17 minutes, which outlasts TCP's retransmissions. */
 const firstPauseMs = 250;
 const checks = 12;
 
-/** Claims the key that was created at this revision for a call. Returns false if a sweep was first, and deletes it. */
+/**
+ * Claims for a call the key that was created at `revision`. Returns false if a sweep has already found that key
+ * orphaned: the sweep then deletes the key.
+ */
 export function claimKey(lease: Lease, key: Uint8Array, revision: number): boolean {
   const sweep = sweepsOf.get(lease)?.get(nameOf(key));
   if (sweep === undefined) return true;
@@ -28,10 +34,12 @@ export function claimKey(lease: Lease, key: Uint8Array, revision: number): boole
 }
 
 /**
- * Deletes a key of a queue if it appears without a call that claims it. A request to create it had an unknown outcome, and may
- * arrive after its call has left the queue. The key would then own the name for as long as the lease is renewed.
+ * Deletes a candidate's key if it appears and no call claims it. A request to create the key had an unknown outcome,
+ * and may arrive after its call has left the queue. The orphaned key would then own the lock or election for as long as
+ * the lease is renewed.
  *
- * Begin while no call has the key. Ends early with the lease, with the client, or with the next sweep of the key.
+ * Start the sweep while no call has the key. It ends early if the lease is lost, the client is closed, or another sweep
+ * of the key starts.
  */
 export async function sweepOrphanedKey(caller: Caller, lease: Lease, key: Uint8Array): Promise<void> {
   const sweeps = sweepsOf.get(lease) ?? new Map<string, Sweep>();

@@ -17,23 +17,29 @@ import {
 export type SupervisionOptions = {
   /** How long the key stays after this process has died, in seconds. Default 10. */
   readonly ttlSeconds?: number;
-  /** Closes the handle when aborted. */
+  /** Aborting this signal closes the candidacy or the registration. */
   readonly signal?: AbortSignal | undefined;
-  /** Called with each loss and each error. A problem that lasts is reported once. Default: `process.emitWarning`. */
+  /**
+   * Called with each error, and when the leadership or the registration is lost. A persistent problem is reported only
+   * once. Default: `process.emitWarning`.
+   */
   readonly onError?: (error: unknown) => void;
 };
 
-/** Work that a `Supervisor` keeps going. */
+/** Work that a `Supervisor` restarts whenever it ends: a candidacy or a registration. */
 export type Supervised = {
   /** The first attempt, which the program awaits. */
   begin(): Promise<void>;
-  /** Establishes the state, and lasts until it is lost or the supervisor's signal is aborted. */
+  /**
+   * Runs one round: acquires the leadership or the key, and settles when that is lost or the supervisor's signal is
+   * aborted.
+   */
   takeTurn(): Promise<void>;
   /** Cleans up after the last round. */
   end?(): Promise<void>;
 };
 
-/** Only a change of the program or of its permissions ends these errors. */
+/** Errors that retrying cannot fix: the program or its permissions must change. */
 const refusals: ReadonlySet<QuorateErrorCode> = new Set([
   'invalid-argument',
   'key-not-provided',
@@ -43,7 +49,7 @@ const refusals: ReadonlySet<QuorateErrorCode> = new Set([
   'permission-denied',
 ]);
 
-/** Repeats the rounds of some work until it is stopped or the client is closed, and reports their errors. */
+/** Runs `Supervised` work round after round, and reports its errors, until `stop` is called or the client is closed. */
 export class Supervisor {
   readonly ttlSeconds: number;
   readonly #caller: Caller;
@@ -52,10 +58,10 @@ export class Supervisor {
   readonly #onError: (error: unknown) => unknown;
   readonly #stopping: LinkedSignal;
   #ended: Promise<void> = Promise.resolve();
-  /** The problem that was reported last, unless a round has succeeded since. */
+  /** The last reported problem. Null if the work has succeeded since. */
   #problem: string | null = null;
 
-  /** `title` names the work in warnings, and `subject` in errors. Throws `invalid-argument`. `start` must follow. */
+  /** `title` names the work in warnings, and `subject` in errors. Throws `invalid-argument`. Call `start` next. */
   constructor(
     caller: Caller,
     title: string,
@@ -85,7 +91,7 @@ export class Supervisor {
     return this.signal.aborted || this.#caller.isClosed;
   }
 
-  /** Makes the first attempt, and goes on in the background. Rejects if that attempt is refused or cancelled. */
+  /** Makes the first attempt, then continues in the background. Rejects if that attempt is refused or cancelled. */
   async start(name: string, work: Supervised): Promise<void> {
     try {
       if (this.signal.aborted) throw cancelled(this.signal, 'none');
@@ -106,7 +112,7 @@ export class Supervisor {
     await this.#ended;
   }
 
-  /** Calls `onError`. The work goes on if that throws or rejects. */
+  /** Calls `onError`. If that callback throws or rejects, a warning is emitted and the work continues. */
   report(error: unknown): void {
     const call = async (): Promise<unknown> => asProgram(this.#onError, error);
     call().catch((thrown: unknown) => {
@@ -114,19 +120,19 @@ export class Supervisor {
     });
   }
 
-  /** Reports an error that is not the program's, with the name of the work. */
+  /** Reports an error of the client, as opposed to one that the program threw. Adds `subject` to the error. */
   reportOwn(error: unknown): void {
     this.report(withSubject(error, this.#subject));
   }
 
-  /** Reports an error, unless the problem before it was of the same kind. */
+  /** Reports an error, unless the previous problem had the same code or, without a code, the same text. */
   reportProblem(error: unknown): void {
     const problem = error instanceof QuorateError ? error.code : textOf(error);
     if (problem !== this.#problem) this.reportOwn(error);
     this.#problem = problem;
   }
 
-  /** Says that the work has succeeded, so that the next problem is a new one. */
+  /** Records that the work has succeeded, so that the next problem is reported even if it equals the previous one. */
   clearProblem(): void {
     this.#problem = null;
   }
@@ -139,7 +145,7 @@ export class Supervisor {
       await work.takeTurn().catch((error: unknown) => {
         if (!this.isOver) this.reportProblem(error);
       });
-      // The pause grows while rounds end at once, for whatever reason, so that none makes a busy loop.
+      // Back off while rounds keep ending quickly, for whatever reason, to avoid a busy loop.
       shortRounds = settings.clock.nowMs() - startMs < settings.backoff.maxMs ? shortRounds + 1 : 0;
       if (!this.isOver && shortRounds > 0) await sender.pauses.before(shortRounds, this.signal);
     }
@@ -158,7 +164,7 @@ export class Supervisor {
   }
 }
 
-/** A program can throw anything, even a value that `String` refuses. */
+/** Formats a thrown value. A program can throw anything, even a value for which `String` throws. */
 function textOf(thrown: unknown): string {
   return isError(thrown) ? thrown.message : inspect(thrown);
 }

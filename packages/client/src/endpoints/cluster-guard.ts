@@ -3,7 +3,7 @@ import type { Endpoint } from '../transport/endpoint.ts';
 import { otherCluster, toFailure, type TransportFailure } from '../transport/transport-failure.ts';
 import type { Login } from '../sessions/login.ts';
 
-/** A timeline of a cluster, as a response header names it. Servers tell no history id below cluster version 5. */
+/** A timeline of a cluster, as a response header names it. Servers report no history id below cluster version 5. */
 export type Timeline = { readonly clusterId: bigint; historyId?: bigint | undefined };
 
 /** What requests name before the first answer. */
@@ -24,12 +24,14 @@ export function areDifferent(one: Timeline, other: Timeline): boolean {
 }
 
 /**
- * Keeps a client with the timeline that answered it first. Requests name its cluster id and its history id, and a member of
- * another timeline refuses them. A cluster that is upgraded gets its history id later, and the first answer with one sets it.
+ * Pins a client to the timeline that answered it first. Requests name its cluster id and its history id, and a member
+ * of another timeline refuses them. A cluster that is upgraded gets its history id later, and the first answer with
+ * that id sets it.
  *
- * The client moves on to a cluster that was restored from its own, or that was restored from anything and answers at an endpoint
- * where its own did. etcd and earlier releases refuse nothing and tell no origin, so for them the endpoint alone decides. A client
- * never returns to a timeline that it has left.
+ * The client moves to another cluster in two cases: that cluster was restored from the client's cluster, or it was
+ * restored from any source and answers at an endpoint where the client's cluster did. etcd and earlier releases refuse
+ * nothing and report no origin, so for them the endpoint alone decides. A client never returns to a timeline that it
+ * has left.
  */
 export class ClusterGuard {
   readonly #login: Login;
@@ -61,8 +63,9 @@ export class ClusterGuard {
   }
 
   /**
-   * Returns null if an answer with this header may be used, and else the failure that replaces it. `named` is what the request
-   * named. The results of operations do not repeat a history id that their stream has named, so this completes the header.
+   * Returns null if an answer with this header may be used, and else the failure that replaces it. `named` is what the
+   * request named. The results of operations do not repeat a history id that their stream has named, so this method
+   * adds the id to the header.
    */
   check(endpoint: Endpoint, header: Timeline | undefined, named = this.current): TransportFailure | null {
     if (header === undefined || header.clusterId === 0n) return null;
@@ -80,7 +83,7 @@ export class ClusterGuard {
     return null;
   }
 
-  /** Follows the timeline of a member that has refused a request, if it succeeds the client's own. */
+  /** Follows the timeline of a member that has refused a request, if that timeline is a successor of the client's. */
   noteFailure(endpoint: Endpoint, { details }: TransportFailure): void {
     const match = details.startsWith(otherCluster) ? restoredPattern.exec(details) : null;
     if (match === null) return;

@@ -11,7 +11,7 @@ export type { Route };
 /** What a call has tried before its first attempt. */
 export const noRoutes: ReadonlySet<Route> = new Set();
 
-/** So many retired routes may wait for their calls. Beyond that, the calls of the oldest fail. */
+/** The maximum number of retired routes with unfinished calls. Beyond that, the oldest is closed and its calls fail. */
 const retiredMax = 8;
 
 /**
@@ -19,7 +19,7 @@ const retiredMax = 8;
  * members. It keeps that endpoint while it works, so that each client has few connections.
  */
 export class EndpointSet {
-  /** Those to the given endpoints, and then those to discovered ones. */
+  /** The routes to the given endpoints, followed by those to discovered endpoints. */
   routes: readonly Route[];
   /** The cluster and its revision in the last response. Both are 0 before the first one. */
   lastSeen: Pick<ResponseHeader, 'clusterId' | 'revision'> = { clusterId: 0n, revision: 0 };
@@ -75,14 +75,14 @@ export class EndpointSet {
   }
 
   /**
-   * The endpoint for the next attempt: `preferred` or else the current one if it takes calls, else the next that does,
-   * else the one that became overdue last, else the one that is avoided for the shortest time.
+   * The endpoint for the next attempt. In order of preference: `preferred` or else the current endpoint, if it takes
+   * calls; the next endpoint that takes calls; the one that became overdue last; the one whose avoidance ends first.
    * Endpoints in `tried` are chosen only if all were tried.
    */
   pick(preferred: Route | null, tried: ReadonlySet<Route>): Route {
     const first = preferred ?? (this.routes[this.#current] as Route);
     if (first.health.state === 'healthy' && tried.size === 0) return first;
-    // After a round of failures, another endpoint than the current one may have answered. Connecting would cost a round trip.
+    // Prefer a healthy endpoint that is already connected, as after a round of failures. Connecting costs a round trip.
     if (preferred === null && tried.size === 0 && !first.connection.isReady) {
       const working = this.routes.findIndex(
         ({ health, connection }) => connection.isReady && health.state === 'healthy',
@@ -148,7 +148,10 @@ export class EndpointSet {
   }
 }
 
-/** When a leader hangs, it becomes overdue first. The others only wait for it, and will answer after an election. */
+/**
+ * When a leader hangs, it becomes overdue first. The other members only wait for the leader, and will answer after an
+ * election.
+ */
 function lastToBecomeOverdue(routes: readonly Route[]): Route | undefined {
   const suspected = routes.filter(({ health }) => health.state === 'overdue');
   return suspected.sort((a, b) => b.health.overdueSinceTick - a.health.overdueSinceTick)[0];

@@ -7,8 +7,8 @@ import type { LeaderTracker } from './leader-tracker.ts';
 import type { RouteRepair } from './route-repair.ts';
 
 /**
- * Takes the reports of calls, batches, logins and streams. They say what they saw at a route. This class decides what that
- * means for its `RouteHealth`, and who must act: the choice of endpoints, the search for the leader, the repair, the discovery.
+ * Receives what calls, batches, logins and streams have observed on a route. Updates the `RouteHealth`, and notifies
+ * `EndpointSet`, `LeaderTracker`, `RouteRepair` and `Discovery` as needed.
  */
 export class HealthTracker {
   readonly #endpoints: EndpointSet;
@@ -30,7 +30,7 @@ export class HealthTracker {
     if (neededLeader) route.health.noteServed();
   }
 
-  /** A request has failed. `judged` is null if it was a copy whose failure does not end its attempt. */
+  /** A request has failed. `judged` is null for a hedged copy whose failure does not end its attempt. */
   reportFailure(route: Route, { grpcCode }: TransportFailure, judged: CallFailure | null): void {
     if (grpcCode === grpcStatus.unavailable || grpcCode === grpcStatus.deadlineExceeded)
       this.reportUnavailable(route);
@@ -69,7 +69,7 @@ export class HealthTracker {
     this.#loginRoute = route;
   }
 
-  /** The route that has refused a new token since the last login began, and so gets the next one. */
+  /** The route that has refused a new token since the last login began, and so gets the next login. */
   takeLoginRoute(): Route | null {
     const route = this.#loginRoute;
     this.#loginRoute = null;

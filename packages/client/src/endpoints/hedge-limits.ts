@@ -1,19 +1,24 @@
-/** The age of an attempt is counted in ticks of one timer. A pause of this process is one tick, so no member is blamed. */
+/**
+ * Ages are counted in ticks of one timer. A pause of this process counts as one tick, so no member is blamed for it.
+ */
 export const tickMs = 20;
 
-/** An attempt is overdue after three times the usual time, and after 100 ms at the earliest. It is 400 ms at first. */
+/** An attempt is overdue after three times the average latency, but at least 100 ms. The threshold starts at 400 ms. */
 const overdueFactor = 3;
 const overdueMinTicks = 5;
 const overdueFirstTicks = 20;
-/** The weight of the newest tick in the usual time. */
+/** The weight of the newest tick in the average latency. */
 const learningRate = 1 / 4;
 
-/** The budget holds five copies. It gains one for ten answers, and one in five seconds for a client that calls rarely. */
+/**
+ * The budget holds five hedged copies. It gains one per ten answers, and one every five seconds for a client that calls
+ * rarely.
+ */
 const budgetMax = 5;
 const budgetPerAnswer = 1 / 10;
 const budgetPerMs = 1 / 5_000;
 
-/** Learns from recent answers when an attempt is overdue, and how many copies the client may send on suspicion. */
+/** Learns from recent answers when an attempt is overdue, and how many hedged copies the client may send. */
 export class HedgeLimits {
   hasAnswers = false;
   #usualTicks = overdueFirstTicks / overdueFactor;
@@ -34,7 +39,7 @@ export class HedgeLimits {
 
   endTick(): void {
     if (this.#slowestTicks < 0) return;
-    // One outage must not make the client slow to notice the next.
+    // Cap the sample, so that one outage does not make the client slow to notice the next.
     const ticks = Math.min(this.#slowestTicks, this.overdueTicks);
     this.#usualTicks += learningRate * (ticks - this.#usualTicks);
     this.#slowestTicks = -1;

@@ -38,8 +38,8 @@ export const promptMethods: ReadonlySet<string> = new Set(
 const discardTimeoutMs = 1_000;
 
 /**
- * Each copy of a request for a client session, or for a lease without a given id, makes a new one. This ends the one in
- * an answer that came too late. If that fails, it expires.
+ * Each hedged copy of a request for a client session, or for a lease without a given id, creates a new one. Closes the
+ * session or revokes the lease in an answer that lost the race. If that fails, the spare expires.
  */
 export async function discardSpare(
   { path, kind }: Sendable,

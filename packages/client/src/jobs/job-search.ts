@@ -9,11 +9,11 @@ export type FoundJob = { readonly namespace: Uint8Array; readonly name: string }
 
 export type JobSearch = {
   readonly jobs: readonly FoundJob[];
-  /** False if the search has reached its limit. */
+  /** False if the search stopped early, at `requestsMax` or `jobsMax`, or was refused after it had found jobs. */
   readonly isComplete: boolean;
 };
 
-/** A member looks at 100,000 keys for each request, and one of an earlier release at 1,000. */
+/** Limits the search. A member scans up to 100,000 keys per request, and a member of an earlier release up to 1,000. */
 const requestsMax = 200;
 const jobsMax = 10_000;
 const pageKeys = 1_000;
@@ -21,8 +21,9 @@ const definitionKey = new RegExp(`^(.+)${jobsPrefix}([^/]+)/job$`, 's');
 const definitionStart = '{"expression":';
 
 /**
- * Finds the jobs in all namespaces that the user may read. There is no list of them, because the user of a namespace may
- * write nowhere else. So a member searches its keys, and sends only those that end like the definition of a job.
+ * Finds the jobs in all namespaces that the user may read. There is no central list of jobs, because the user of a
+ * namespace may have no write permission outside it. So a member scans its keys, and returns only those that end in
+ * `/job`, like a job's definition.
  */
 export async function searchJobs(client: CallerOwner): Promise<JobSearch> {
   const caller = client[getCaller]();
@@ -41,7 +42,7 @@ export async function searchJobs(client: CallerOwner): Promise<JobSearch> {
       key = page.next;
     }
   } catch (error) {
-    // etcd cannot search, and earlier releases only for a user who may read all keys.
+    // etcd does not implement the search. Earlier Quorate releases allow it only for a user who may read all keys.
     if (!(error instanceof QuorateError && ['unimplemented', 'permission-denied'].includes(error.code)))
       throw error;
     return { jobs, isComplete: jobs.length === 0 };

@@ -28,8 +28,8 @@ export type Comparison = { readonly wire: WireCompare };
 /**
  * A condition on one key, or on every key of a range: `compare('a', 'modRevision', '=', 7)`.
  *
- * Values are compared as bytes, not as numbers, so `'9'` is greater than `'20'`. For a bound on a number, use `min` and `max` of
- * `operation.increment`, or pad the numbers with zeros to one length.
+ * Values are compared as bytes, not as numbers, so `'9'` is greater than `'20'`. For a bound on a number, use `min` and
+ * `max` of `operation.increment`, or pad the numbers with zeros to the same length.
  *
  * - For a key that does not exist, every property except `value` counts as 0. A condition on `value` is then always
  *   false, even with `!=`.

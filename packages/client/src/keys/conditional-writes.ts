@@ -1,4 +1,7 @@
-/** Puts and deletions with `held` or `ifRevision`. While those hold, they have the results and errors of plain ones. */
+/**
+ * Puts and deletions with `held` or `ifRevision`. If the condition is true, they have the same results and errors as
+ * unconditional writes.
+ */
 import type { DeleteRangeRequest, RequestOp } from '@quorate/protocol/internal';
 import type { Bytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
@@ -22,12 +25,14 @@ import type { RangePage } from './read-options.ts';
 import { sendTransaction, type TransactionResult } from './transaction.ts';
 
 /**
- * In a transaction, only a read with the value names the key's new lease. A member stores that answer for retries, on its disk too,
- * and keeps none above 64 KiB. So the values that a client reads back at one time have at most this size together. Beyond that, a put
- * reads its lease with a second request, which costs a round trip and can fail.
+ * Limits the total size of the values that a client is reading back at the same time.
+ *
+ * A conditional put with a TTL reads its key back in the same transaction, to learn the new lease. Only a read that
+ * includes the value returns the lease. A member stores the answer for retries, also on disk, and keeps no answer above
+ * 64 KiB. Beyond this limit, a put reads its lease with a second request, which costs a round trip and can fail.
  */
 const readBackMaxBytes = 60 * 1024;
-/** A value up to this size is always read back, and is not counted. */
+/** A value up to this size is always read back, and does not count toward `readBackMaxBytes`. */
 const smallMaxBytes = 1024;
 const readBackBytes = new WeakMap<Caller['sender'], number>();
 
@@ -42,7 +47,8 @@ export async function putConditionally(
   const { ttlSeconds } = put;
   const expiring = isGiven(ttlSeconds) ? toExpiringPut(key, value, ttlSeconds, put) : null;
   using readBack = reserveReadBack(caller, expiring?.value.length ?? 0);
-  // Even without the value, the transaction reads the key, so that a user who may not read it is refused before the write.
+  // For a large value, the transaction still reads the key, with `keysOnly`. A user without read permission is then
+  // refused before the write.
   const isLarge = readBack === null;
   const operations: RequestOp['request'][] =
     expiring === null
@@ -60,7 +66,7 @@ export async function putConditionally(
   return withJson({ revision, previous: written.previous, lease });
 }
 
-/** Counts a value as being read back until disposal. Null if it does not fit into `readBackMaxBytes`. */
+/** Reserves `valueBytes` of `readBackMaxBytes` until the result is disposed of. Returns null if they do not fit. */
 function reserveReadBack({ sender }: Caller, valueBytes: number): Disposable | null {
   const bytes = valueBytes > smallMaxBytes ? valueBytes : 0;
   const current = (): number => readBackBytes.get(sender) ?? 0;
@@ -78,12 +84,12 @@ async function readLease(
   { key, modRevision }: KeyValue,
   remaining: ReturnType<typeof sharedLimit>,
 ): Promise<bigint> {
-  // A namespace that is closing waits for this call, but would refuse its second request.
+  // Use the root caller: a closing namespace waits for this call, but would refuse the call's second request.
   const read = (revision: number): Promise<RangePage> =>
     readPage(caller.root, { key: caller.wholeKey(key) }, { timeoutMs: remaining().timeoutMs, revision });
   try {
     const { items } = await read(modRevision).catch((error: unknown) => {
-      // A compaction keeps the latest version of each key.
+      // If the revision was compacted, read the current one: a compaction keeps the latest version of each key.
       if (error instanceof QuorateError && error.code === 'compacted') return read(0);
       throw error;
     });
@@ -125,7 +131,7 @@ async function send(
     if (result.succeeded) return result;
     throw staleRevision(ifRevision ?? 0);
   } catch (error) {
-    // The program has made no transaction.
+    // Drop `operationIndex`, because the program made a single write, not a transaction.
     if (error instanceof QuorateError) Reflect.deleteProperty(error, 'operationIndex');
     throw error;
   }

@@ -5,7 +5,7 @@ import type { Caller } from '../calls/caller.ts';
 import { type PutOptions, type PutResult, toExpiringPut, toPutResult } from './operation.ts';
 import { withJson } from '../with-json.ts';
 
-/** Grants a lease and puts a key with it, in one write. */
+/** Grants a lease and puts a key that is attached to it, in one write. */
 export async function putExpiring(
   caller: Caller,
   key: Bytes,
@@ -14,7 +14,8 @@ export async function putExpiring(
   options: PutOptions & CallOptions,
 ): Promise<PutResult> {
   const request = toExpiringPut(key, value, ttlSeconds, options);
-  // A proxy keeps the stream at one member, which then sees the write together with its predecessors.
+  // If the cluster checks the write order, use the operation stream. A proxy keeps a stream at one member, so that
+  // member sees this write together with the client's earlier writes.
   const operation = caller.sender.order.isChecked ? OperationMethod.EXPIRING_PUT : undefined;
   const method = expiringService.methods.put;
   const answer = await caller.call(

@@ -10,9 +10,9 @@ const warned = new Set<string>();
 /**
  * The revision that these options require, or undefined if they require none.
  *
- * Only `put` and `delete` insist on a number. Other calls ignored the option in earlier releases, so working programs pass them
- * a bigint, the digits from a form, an ETag, or the `false` of `isChecked && revision`. Any other value, such as `''`, `'*'` or
- * -1, sets no condition, with a warning.
+ * Only `put` and `delete` require a number. Other calls ignored the option in earlier releases, so working programs
+ * pass them a bigint, the digits from a form, an ETag, or the `false` of `isChecked && revision`. Any other value, such
+ * as `''`, `'*'` or -1, sets no condition and causes a warning.
  */
 export function requiredRevision(options: { readonly ifRevision?: unknown } | null): number | undefined {
   const given = options?.ifRevision;
@@ -25,19 +25,24 @@ export function requiredRevision(options: { readonly ifRevision?: unknown } | nu
   return undefined;
 }
 
-/** Warns that an `ifRevision` does not protect its write, once for each of the few messages. */
+/** Warns that an `ifRevision` does not protect its write. Each distinct message is emitted only once. */
 export function warnOfRevision(message: string): void {
   if (warned.has(message)) return;
   warned.add(message);
   process.emitWarning(message, { type: 'QuorateWarning', code: 'QUORATE_IF_REVISION' });
 }
 
-/** A missing key has the revision 0. Throws `invalid-argument`. */
+/**
+ * The condition that the key's `modRevision` is `revision`, which is 0 for a missing key. Throws `invalid-argument`.
+ */
 export function hasRevision(key: Bytes, revision: number): Comparison {
   return compare(key, 'modRevision', '=', natural('ifRevision', revision));
 }
 
-/** The error of a write whose key has another revision. Without `key`, the traced call adds its own. */
+/**
+ * The error for a write whose `ifRevision` does not match. If `key` is omitted, the tracing wrapper of the call adds
+ * its key to the error.
+ */
 export function staleRevision(revision: number, key?: string): QuorateError {
   const subject = key === undefined ? 'the key' : `the key ${JSON.stringify(key)}`;
   const problem = revision === 0 ? 'exists' : `does not have the revision ${revision}`;

@@ -7,7 +7,10 @@ import { type IncrementOptions, type RevisionOptions, toIncrementRequest } from 
 import { QuorateError } from '../quorate-error.ts';
 import { lacksOwnOperations } from '../transport/own-operations.ts';
 
-/** Sends an increment as a transaction of one operation. A member puts those of one message into one entry of the log. */
+/**
+ * Sends an increment as a transaction with one operation. A member batches the increments that arrive in one message
+ * into one log entry.
+ */
 export function increment(
   caller: Caller,
   key: Bytes,
@@ -35,8 +38,8 @@ export function increment(
 }
 
 /**
- * To earlier releases an increment or a put with a TTL is an empty operation, for which they answer "key not
- * found". Throws that as `unimplemented`, and any other error as it is.
+ * Rethrows `key-not-found` as `unimplemented`, and any other error unchanged. Earlier releases decode an increment or a
+ * put with a TTL as an empty operation, and answer it with "key not found".
  */
 export function rejectAsUnsupported(error: unknown): never {
   if (!(error instanceof QuorateError) || error.code !== 'key-not-found') throw error;

@@ -54,7 +54,7 @@ export function deleteKeys(
   return caller.callFor({ method, request, kind: 'session-write', to: 'leader' }, options, toDeleteResult);
 }
 
-/** Resolves to true if it has created the key. */
+/** Resolves to true if the key was created, and to false if it already existed. */
 export async function putIfMissing(
   caller: Caller,
   key: Bytes,
@@ -69,7 +69,7 @@ export async function putIfMissing(
   return (await new Transaction(caller).if(missing(key)).then(put).commit(toWriteOptions(options))).succeeded;
 }
 
-/** Like `putMany`. Later writes to the keys wait for all its requests. */
+/** Like `putMany`, but the client's later writes to these keys wait until all chunks are written. */
 export async function putManyInOrder(
   caller: Caller,
   entries: Iterable<readonly [Bytes, Bytes]>,
@@ -85,7 +85,9 @@ export async function putManyInOrder(
   return await putMany((...call) => reservation.write(() => commit(...call)), list, options);
 }
 
-/** A function that commits operations in a transaction without conditions, with the options that `pick` leaves. */
+/**
+ * Returns a function that commits operations in an unconditional transaction. `pick` selects the options to pass on.
+ */
 export function committerOf(
   client: { transaction(): Transaction },
   pick = toCallOptions,

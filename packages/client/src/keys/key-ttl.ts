@@ -13,7 +13,7 @@ import { createLease, readLeaseStatus } from './lease-calls.ts';
 import { operation, type RevisionOptions, toExpiringPut, toPutRequest } from './operation.ts';
 import { Transaction } from './transaction.ts';
 
-/** To send a larger value again would cost more than a second write does. */
+/** The largest value that `putAgain` resends. Resending a larger value would cost more than a second write. */
 const resentMaxBytes = 64 * 1024;
 const refusalsOfPutAgain: readonly QuorateError['code'][] = [
   'unimplemented',
@@ -24,23 +24,23 @@ const refusalsOfPutAgain: readonly QuorateError['code'][] = [
 /** Sends one operation on the key. Resolves to false if the key does not exist. */
 type WriteIfExists = (request: RequestOp['request'], options: WriteOptions) => Promise<boolean>;
 
-/** The whole seconds that a key has left: Infinity without a lease, and null without the key. */
+/** The remaining TTL of a key in whole seconds. Infinity if the key has no lease, and null if it does not exist. */
 export async function readTtl(caller: Caller, key: Bytes, options: CallOptions): Promise<number | null> {
   const remaining = sharedLimit(caller, options);
   for (let ended = 0n; ; ) {
     const [entry] = (await readPage(caller, { key }, remaining())).items;
     if (entry === undefined) return null;
     if (entry.lease === 0n) return Infinity;
-    // The lease has expired, and the deletion of its keys is under way.
+    // The key still has the lease that has ended, so the key is about to be deleted.
     if (entry.lease === ended) return 0;
     const status = await readLeaseStatus(caller, entry.lease, remaining());
     if (status !== null) return status.remainingSeconds;
-    // The key may have moved to another lease.
+    // The lease has ended. Read the key again, because it may have moved to another lease.
     ended = entry.lease;
   }
 }
 
-/** Moves a key to a new lease, or to none. Concurrent writes cause no conflict and are not lost. */
+/** Attaches a key to a new lease, or with Infinity to none. Concurrent writes cause no conflict and are not lost. */
 export async function changeTtl(
   caller: Caller,
   key: Bytes,
@@ -53,16 +53,16 @@ export async function changeTtl(
   const requestPutWithTtl = { ...toExpiringPut(key, '', ttlSeconds, {}), ignoreValue: true };
   const inOneWrite = (limit: WriteOptions): Promise<boolean> =>
     write({ $case: 'requestPutWithTtl', requestPutWithTtl }, limit);
-  // A cluster that checks the order has version 5, and so can grant a lease and keep the value in one write.
+  // A cluster that checks the write order has at least version 5, so one write can grant a lease and keep the value.
   if (caller.sender.order.isChecked) return inOneWrite(options);
   const remaining = sharedLimit(caller, options);
-  // Later writes to the key wait until all is done.
+  // The client's later writes to the key wait until all the following requests are done.
   using reservation = new Reservation(caller, [key]);
   await reservation.reached(remaining());
   const [entry] = (await readPage(caller, { key }, remaining())).items;
-  // Only a write finds out whether `held` is lost.
+  // Return early only without a condition: it takes the write to report a lost `held` or a stale `ifRevision`.
   if (entry === undefined && !options.held && !ifRevision) return false;
-  // The first answer tells a new client the version.
+  // Check again, because a new client learns the cluster version from its first answer.
   if (caller.sender.order.isChecked) return await reservation.write(() => inOneWrite(remaining()), true);
   const isPut =
     entry !== undefined &&
@@ -73,8 +73,8 @@ export async function changeTtl(
 }
 
 /**
- * Sends the value back with a TTL, whose lease ends with the key at cluster version 4. False if the key has changed, or the
- * server cannot do that.
+ * Puts the same value again with a TTL. At cluster version 4, the lease of such a put ends with the key. Resolves to
+ * false if the key has changed, or if the server refuses with one of `refusalsOfPutAgain`.
  */
 async function putAgain(
   caller: Caller,
@@ -105,7 +105,8 @@ async function putIfExists(
   ifRevision: number | undefined,
 ): Promise<boolean> {
   const condition = ifRevision === undefined ? exists(key) : hasRevision(key, ifRevision);
-  // The revision 0 requires a missing key, which has no TTL to change. Deleting it changes nothing, and is ordered like any write.
+  // `ifRevision: 0` requires a missing key, which has no TTL to change. Send a deletion instead: it changes nothing,
+  // but is ordered like any write.
   const change = ifRevision === 0 ? operation.delete(key) : { wire: { request }, isRead: false };
   const transaction = new Transaction(caller).if(condition).then(change);
   const { succeeded } = await transaction.commit(toWriteOptions(options));
@@ -113,7 +114,10 @@ async function putIfExists(
   return succeeded && ifRevision !== 0;
 }
 
-/** Grants the lease with a request of its own. Such a lease stays for a while after the key has left it. */
+/**
+ * Grants a lease with a separate request, then attaches the key. Such a lease remains for a while after the key has
+ * left it.
+ */
 async function moveToNewLease(
   caller: Caller,
   reservation: Reservation,
@@ -132,9 +136,10 @@ async function moveToNewLease(
     try {
       if (await attach(id)) return true;
     } catch (error) {
-      // A short lease can end during a failover.
+      // Retry with a new lease, because a short lease can expire during a failover.
       if (error instanceof QuorateError && error.code === 'lease-not-found') continue;
-      // With another outcome the key may have the lease, and a revocation would delete it.
+      // Revoke the lease only if the write certainly failed. Otherwise the key may be attached to the lease, and
+      // revoking it would delete the key.
       if (
         error instanceof QuorateError &&
         ['permission-denied', 'not-owner', 'conflict'].includes(error.code) &&

@@ -2,12 +2,15 @@ import { Buffer, isUtf8 } from 'node:buffer';
 import type { InspectContext } from 'node:util';
 import { decodeText } from '../bytes.ts';
 
-/** The text of bytes if they are UTF-8, and base64 otherwise, so that nothing is lost. */
+/** Returns bytes as text if they are UTF-8, and otherwise as base64, so that nothing is lost. */
 export function toPrintable(bytes: Uint8Array): string | { readonly base64: string } {
   return isUtf8(bytes) ? decodeText(bytes) : { base64: Buffer.from(bytes).toString('base64') };
 }
 
-/** Lets `console.log` show `fieldsOf` an object, or of every instance of a prototype. Comparisons do not see it. */
+/**
+ * Makes `console.log` show `name` and the result of `fieldsOf` for an object, or for every instance of a prototype. The
+ * hook is not enumerable, so deep comparisons ignore it.
+ */
 export function printAs<Instance extends object>(
   target: Instance,
   name: string,

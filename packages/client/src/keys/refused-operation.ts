@@ -2,9 +2,12 @@ import { operationsOf, type RequestOp, type TxnRequest } from '@quorate/protocol
 import { decodeText } from '../bytes.ts';
 import { QuorateError } from '../quorate-error.ts';
 
-/** Adds the key of the refused operation to the error of a transaction, or the key that all its operations have. */
+/**
+ * Adds the refused operation's key to a transaction's error. If that operation is unknown and all operations have the
+ * same key, adds that key.
+ */
 export function addRefusedKey(error: unknown, request: TxnRequest): void {
-  // Several calls may share the error of an outage.
+  // Do not change the error of an outage, because several calls may share it.
   if (!(error instanceof QuorateError) || error.isOutage || error.operation !== undefined) return;
   const operations = operationsOf(request);
   const keys = operations.map(keyOf);
@@ -22,7 +25,9 @@ export function addRefusedKey(error: unknown, request: TxnRequest): void {
   );
 }
 
-/** The first operation of a list that conflicts with an earlier one on the same key. Two deletions do not. */
+/**
+ * The first operation in `list` that conflicts with an earlier write to the same key. Two deletions do not conflict.
+ */
 function secondWrite(list: readonly RequestOp[]): RequestOp['request'] {
   const isPut = new Map<string, boolean>();
   for (const { request } of list) {

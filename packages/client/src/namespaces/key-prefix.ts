@@ -4,8 +4,8 @@ import { afterPrefix, type WireRange } from '../keys/key-range.ts';
 const zero = Uint8Array.of(0);
 
 /**
- * Translates between the keys of a namespace and the whole keys of the store. No key is empty, so the prefix itself is no key
- * of the namespace.
+ * Translates between the keys of a namespace and the full keys of the store. Keys cannot be empty, so the prefix itself
+ * is not a key of the namespace.
  */
 export class KeyPrefix {
   readonly bytes: Uint8Array;
@@ -14,7 +14,7 @@ export class KeyPrefix {
     this.bytes = bytes;
   }
 
-  /** The prefix, followed by `rest`, in memory of its own. */
+  /** Returns a new array with the prefix followed by `rest`. */
   before(rest: Uint8Array): Uint8Array {
     const whole = new Uint8Array(this.bytes.length + rest.length);
     whole.set(this.bytes);
@@ -22,12 +22,14 @@ export class KeyPrefix {
     return whole;
   }
 
-  /** The empty key stays empty, so that the cluster refuses it as it does outside a namespace. */
+  /**
+   * Adds the prefix to a key. The empty key stays empty, so that the cluster refuses it as it does outside a namespace.
+   */
   wholeKey(key: Uint8Array): Uint8Array {
     return key.length === 0 ? key : this.before(key);
   }
 
-  /** A range without an upper bound ends with the namespace. */
+  /** Adds the prefix to a range. A range without an upper bound ends at the end of the namespace. */
   wholeRange({ key, rangeEnd }: WireRange): WireRange {
     if (rangeEnd.length === 0) return { key: this.wholeKey(key), rangeEnd };
     const end = isOpen(rangeEnd) ? afterPrefix(this.bytes) : this.before(rangeEnd);
@@ -38,12 +40,12 @@ export class KeyPrefix {
     return whole.length > this.bytes.length && this.bytes.every((byte, index) => byte === whole[index]);
   }
 
-  /** `whole` must begin with the prefix. The result shares its memory. */
+  /** Removes the prefix, with which `whole` must begin. The result shares the memory of `whole`. */
   innerKey(whole: Uint8Array): Uint8Array {
     return whole.subarray(this.bytes.length);
   }
 
-  /** The part of any range that lies in the namespace. Null if there is none. */
+  /** The part of a store range that lies in the namespace, without the prefix. Null if there is no such part. */
   innerRange({ key, rangeEnd }: WireRange): WireRange | null {
     if (rangeEnd.length === 0) return this.has(key) ? { key: this.innerKey(key), rangeEnd } : null;
     if (!this.has(key) && Buffer.compare(key, this.bytes) > 0) return null;

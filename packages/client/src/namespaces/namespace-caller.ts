@@ -7,12 +7,15 @@ import { QuorateError, rejected } from '../quorate-error.ts';
 import { KeyPrefix } from './key-prefix.ts';
 import { innerError, ruleOf, wholeCompare } from './rewriting.ts';
 
-/** Rewrites the calls of a namespace, and lets the caller of the client make them. So all share one order of writes. */
+/**
+ * Rewrites the calls of a namespace, and passes them to the root client's `Caller`. So a client and all its namespaces
+ * share one write order.
+ */
 export class NamespaceCaller extends Caller {
-  /** With the prefixes of all parents. */
+  /** The full prefix, including those of the parent namespaces. */
   readonly prefix: KeyPrefix;
   readonly #parent: NamespaceCaller | null;
-  /** The calls in flight, also those of inner namespaces. */
+  /** The number of calls in flight, including those of nested namespaces. */
   #calls = 0;
   #onSettled: (() => void) | null = null;
 
@@ -51,7 +54,7 @@ export class NamespaceCaller extends Caller {
     });
   }
 
-  /** Begins a call at once, unless the namespace is closed. `close` waits for it. */
+  /** Starts a call synchronously, or rejects if the namespace is closed. `close` waits for the call. */
   run<Result>(call: () => Promise<Result>): Promise<Result> {
     try {
       if (this.isClosed) throw new QuorateError('client-closed', 'the namespace or its client is closed');
@@ -72,7 +75,10 @@ export class NamespaceCaller extends Caller {
     }
   }
 
-  /** Resolves when the calls in flight have ended. They may share a request with those of others, so they go on. */
+  /**
+   * Resolves when the calls in flight have ended. They are not cancelled, because they may be batched with calls from
+   * outside the namespace.
+   */
   override async close(): Promise<void> {
     if (this.#calls > 0) await new Promise<void>((resolve) => (this.#onSettled = resolve));
     await passOnResults();

@@ -11,7 +11,7 @@ import { QuorateError } from '../quorate-error.ts';
 import type { NamespaceCaller } from './namespace-caller.ts';
 import { innerError, innerEvent, wholeWatch } from './rewriting.ts';
 
-/** The watches of a namespace. They share the streams of the client, which see only whole keys. */
+/** The watches of a namespace. They share the client's streams, which see only full keys. */
 export class NamespaceWatches implements WatchSource, WatcherOwner {
   readonly caller: NamespaceCaller;
   readonly #pool: WatchPool;
@@ -29,7 +29,7 @@ export class NamespaceWatches implements WatchSource, WatcherOwner {
     return new NamespaceWatcher(this, wholeWatch(this.caller.prefix, request), patienceMs, seen);
   }
 
-  /** Only a watcher that has started enters the scope, so that one that nobody uses is garbage. */
+  /** A watcher enters the namespace's scope only when it starts, so that an unused watcher can be garbage-collected. */
   assign(watcher: NamespaceWatcher, except?: WatcherGroup): void {
     if (!this.caller.isClosed) this.#pool.assign(watcher, except);
     this.caller.scope.add(watcher);
@@ -74,7 +74,10 @@ class NamespaceWatcher extends Watcher implements Ongoing {
     super.fail(innerError(this.#caller.prefix, error));
   }
 
-  /** Leaves the scope along with the stream, until `assign` adds it again. `close` calls this, so it needs no override. */
+  /**
+   * Leaves the scope as well as the stream, until `assign` adds the watcher again. `close` calls this method, and so
+   * needs no override.
+   */
   override rewind(): void {
     this.#caller.scope.delete(this);
     super.rewind();

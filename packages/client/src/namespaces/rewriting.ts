@@ -1,4 +1,7 @@
-/** The one place that knows where messages have keys. Requests get the prefix of a namespace, and responses lose it. */
+/**
+ * Only this file knows which fields of each message are keys. It adds a namespace's prefix to the keys of requests, and
+ * removes it from the keys of responses.
+ */
 import {
   authService,
   browseService,
@@ -49,7 +52,7 @@ const methodsWithKeys = new Map<string, unknown>([
     innerTxn,
   ),
   rule(expiringService.methods.put, withKey, innerPrevious),
-  // A lease may also have keys of other namespaces.
+  // Filter the lease's keys, because some may belong to other namespaces.
   rule(leaseService.methods.leaseTimeToLive, unchanged, (prefix, status) => ({
     ...status,
     keys: status.keys.filter((key) => prefix.has(key)).map((key) => prefix.innerKey(key)),
@@ -77,7 +80,7 @@ const methodsWithKeys = new Map<string, unknown>([
   })),
 ]);
 
-/** Those among them that have a rule above follow it. */
+/** The methods that a namespace passes on unchanged, unless `methodsWithKeys` has a rule for them. */
 const otherMethods: ReadonlySet<string> = new Set([
   kv.compact.path,
   ...[
@@ -94,7 +97,10 @@ const otherMethods: ReadonlySet<string> = new Set([
 
 const withoutKeys = { request: unchanged, response: unchanged };
 
-/** Throws for a method that is not listed here, because its keys would leave the namespace. */
+/**
+ * The rewriting rule for a method. Throws `unimplemented` for an unlisted method, whose keys could escape the
+ * namespace.
+ */
 export function ruleOf<Request, Response>({ path }: UnaryMethod<Request, Response>): Rule<Request, Response> {
   const found = methodsWithKeys.get(path) as Rule<Request, Response> | undefined;
   if (found !== undefined) return found;
@@ -122,7 +128,7 @@ function withRange<Message extends WireRange>(prefix: KeyPrefix, message: Messag
   return { ...message, ...prefix.wholeRange(message) };
 }
 
-/** A watch takes the empty key for "\0". */
+/** Adds the prefix to a watch request. For a watch, the empty key means "\0". */
 export function wholeWatch(prefix: KeyPrefix, request: WatchCreateRequest): WatchCreateRequest {
   return withRange(prefix, request.key.length === 0 ? { ...request, key: Uint8Array.of(0) } : request);
 }
@@ -135,7 +141,7 @@ export function wholeFastWrite(prefix: KeyPrefix, write: FastOperation): FastOpe
     : { ...write, deleteRange: withRange(prefix, write.deleteRange) };
 }
 
-/** See `Caller.pin`. */
+/** Adds the prefix to a comparison, unless the comparison already has the full key: see `Caller.pin`. */
 export function wholeCompare(prefix: KeyPrefix, compare: Compare): Compare {
   return 'hasWholeKey' in compare ? compare : withRange(prefix, compare);
 }
@@ -213,7 +219,7 @@ export function innerEvent(prefix: KeyPrefix, event: Event): Event {
   return innerPrevious(prefix, { ...event, kv: event.kv && innerEntry(prefix, event.kv) });
 }
 
-/** For an error that was made from a rewritten request. Its message keeps the whole key, by which an operator finds it. */
+/** Removes the prefix from the `key` of an error. The message keeps the full key, so that an operator can find it. */
 export function innerError<Thrown>(prefix: KeyPrefix, error: Thrown): Thrown {
   if (!(error instanceof QuorateError) || error.key === undefined) return error;
   const text = decodeText(prefix.bytes);

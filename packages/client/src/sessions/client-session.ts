@@ -1,6 +1,8 @@
 import type { SessionStamp } from '@quorate/protocol';
 
-/** How far a write may be ahead of the first one without an answer. The cluster keeps the answers of twice as many. */
+/**
+ * How far a write may be ahead of the first unanswered write. The cluster keeps the answers of twice as many writes.
+ */
 const windowMax = 8_192;
 
 /** Numbers the writes of a client, so that the cluster recognizes duplicates, and knows which answers it may forget. */
@@ -9,7 +11,7 @@ export class ClientSession {
   /** The first write without an answer, or the next write. */
   firstIncomplete = 1;
   #nextSequence = 1;
-  /** The sequence numbers of the writes that got their answers before an earlier one. Most get them in order. */
+  /** The sequence numbers of the writes that were answered out of order. Most writes are answered in order. */
   readonly #answeredEarly = new Set<number>();
   #drained: (() => void) | null = null;
 
@@ -17,14 +19,14 @@ export class ClientSession {
     this.id = id;
   }
 
-  /** If so, the next write needs another session. */
+  /** Whether the next write needs a new client session. */
   get isFull(): boolean {
     return this.#nextSequence - this.firstIncomplete > windowMax;
   }
 
   /** `random` is in [0, 1). */
   next(random: number): WriteId {
-    // A nonce has 31 bits, because V8 needs an object for a larger number.
+    // A nonce has 31 bits, because V8 allocates a larger number on the heap.
     return new WriteId(this, this.#nextSequence++, Math.floor(random * 2 ** 31));
   }
 
@@ -39,14 +41,14 @@ export class ClientSession {
     if (this.firstIncomplete === this.#nextSequence) this.#drained?.();
   }
 
-  /** No more writes follow. Calls `drained` at once, or after the last write that has no answer yet. */
+  /** Declares that no more writes follow. Calls `drained` at once, or after the last write that has no answer yet. */
   leave(drained: () => void): void {
     if (this.firstIncomplete === this.#nextSequence) drained();
     else this.#drained = drained;
   }
 }
 
-/** Identifies one write to the cluster. All attempts to send the write have the same. */
+/** Identifies one write to the cluster. All attempts to send the write have the same id. */
 export class WriteId {
   readonly session: ClientSession;
   readonly sequence: number;

@@ -3,10 +3,10 @@
 import type { WriteId } from './client-session.ts';
 import type { Destination, WriteTicket } from './write-ticket.ts';
 
-/** A member takes no longer list. */
+/** The maximum number of predecessors that a member accepts for one write. */
 const predecessorsMax = 128;
 
-/** An attempt that is about to be made. `batch` is the one that carries it. */
+/** An attempt that is about to be made. `batch` is the batch that carries the write, if any. */
 export type Departure = {
   readonly route: Destination;
   readonly id: WriteId | null;
@@ -16,8 +16,8 @@ export type Departure = {
 const none: readonly WriteTicket[] = [];
 
 /**
- * The unfinished writes that must be executed before this one, except those that one of them follows already. Null if there are
- * too many to name or to search.
+ * The unfinished writes that must be executed before this one, except those that already precede another write in the
+ * result. Null if there are too many to name or to search.
  */
 export function predecessorsOf(ticket: WriteTicket): readonly WriteTicket[] | null {
   if (ticket.blocker === null) return none;
@@ -36,16 +36,17 @@ export function predecessorsOf(ticket: WriteTicket): readonly WriteTicket[] | nu
 }
 
 /**
- * Where the cluster checks the order: a write names its predecessors, so it may be sent as soon as they have been. Without
- * `departure`, tells whether that may be so at some member.
+ * The rule for a cluster that checks the order. A write names its predecessors, so it may be sent as soon as they have
+ * been sent. Without `departure`, tells whether the write may be sent to some member.
  *
- * A predecessor needs a lower sequence number in the same session. If it is given up, the cluster counts it as finished only
- * with all lower numbers, so its own predecessors are finished then, too. The other conditions only avoid refusals: a write
- * is sent again only after its predecessors have been. It need not go to their member, which may lag behind the cluster.
+ * A predecessor needs a lower sequence number in the same client session. The cluster counts an abandoned write as
+ * finished only once all lower numbers are finished, and those include its own predecessors. The other conditions only
+ * avoid refusals: a write is retried only after its predecessors have been. The write need not go to their member,
+ * which may lag behind the cluster.
  */
 export function mayFollowChecked(ticket: WriteTicket, departure: Departure | null): boolean {
   const predecessors = predecessorsOf(ticket);
-  // The attempt must name the predecessors that are judged here, so it cannot wait for a connection first.
+  // The attempt must name the predecessors that are checked here, so it cannot wait for a connection first.
   if (predecessors === null || departure?.route.connection.isReady === false) return false;
   for (const earlier of predecessors) {
     if (earlier.state === 'unsent' || mayWriteAgain(earlier, ticket)) return false;
@@ -59,8 +60,8 @@ export function mayFollowChecked(ticket: WriteTicket, departure: Departure | nul
 }
 
 /**
- * Where the cluster does not check the order: a write may be sent right behind its predecessors, in the same `iteration` of the
- * event loop, to the same member, and in the same lane.
+ * The rule for a cluster that does not check the order. A write may be sent right behind its predecessors, in the same
+ * `iteration` of the event loop, to the same member, and in the same lane.
  */
 export function mayFollowInLane(
   ticket: WriteTicket,
@@ -88,7 +89,10 @@ export function isBefore(earlier: WriteId | null, id: WriteId | null): earlier i
   return earlier !== null && earlier.session === id?.session && earlier.sequence < id.sequence;
 }
 
-/** An adapter writes again if its lease has ended, so only a write that would fail alike may follow it. */
+/**
+ * Whether the reservation of an earlier write may write again, so that `later` must wait. An adapter writes again if
+ * its lease has ended. That is harmless if `later` has the same lease, because `later` then fails too.
+ */
 function mayWriteAgain({ users, isLastCall, lease }: WriteTicket, later: WriteTicket): boolean {
   return users > 1 && (!isLastCall || (lease !== 0n && lease !== later.lease));
 }

@@ -1,11 +1,11 @@
 import type { KeyLink } from './write-ticket.ts';
 
-/** An idle client keeps no larger table. Sizes are powers of two. */
+/** The maximum size of the hash table of an idle client. Sizes are powers of two. */
 const keptBucketsMax = 4_096;
 
 /**
- * The unfinished writes of each key, as linked lists whose last links are in a hash table. A Map would make a new table
- * again and again, because each write adds a key and removes it.
+ * The unfinished writes of each key, as linked lists whose last links are in a hash table. A Map would rehash
+ * constantly, because each write adds a key and removes it.
  */
 export class KeyQueues {
   #buckets = emptyBuckets(16);

@@ -1,5 +1,5 @@
-// Below cluster version 5 the cluster does not check the order of writes. The rules in this file describe which writes such a
-// cluster keeps in order anyway, so that a hot key has the rate there that it had with the client of 0.3.0.
+// Below cluster version 5 the cluster does not check the order of writes. The rules in this file describe which writes
+// such a cluster keeps in order anyway, so that a hot key keeps the throughput that it had with the 0.3.0 client.
 import {
   type DeleteRangeRequest,
   expiringService,
@@ -10,18 +10,20 @@ import {
 import { isRange, type Span } from './written-keys.ts';
 
 /**
- * A member executes the writes of one lane in the order in which it gets them. The `light` writes of a message share an
- * entry of the log, each `heavy` one has an earlier entry, and an `expiring` put is a gRPC call of its own.
+ * A member executes the writes of one lane in the order in which it gets them. The `light` writes of a message share
+ * one log entry, each `heavy` write gets an earlier entry, and an `expiring` put is a separate gRPC call.
  */
 export type Lane = 'light' | 'heavy' | 'expiring';
 
-/** A larger request may leave the stream of operations, and a larger call may need several frames. Both can be overtaken. */
+/**
+ * A larger request may bypass the operation stream, and a larger call may need several frames. Both can be overtaken.
+ */
 const operationMaxBytes = 256 * 1024;
 const callMaxBytes = 8 * 1024;
-/** So can a transaction that reads a range or more keys than this, while the member finds out what it costs. */
+/** A transaction that reads a range, or more keys than this, can be overtaken while the member estimates its cost. */
 const readKeysMax = 16;
 
-/** The lane of a write of so many bytes. Null if it must travel alone. */
+/** The lane of a write of `bytes` bytes. Null if the write must not be pipelined with other writes to its keys. */
 export function laneOf(path: string, request: object, bytes: number): Lane | null {
   if (path === expiringService.methods.put.path) return bytes > callMaxBytes ? null : 'expiring';
   if (bytes > operationMaxBytes) return null;

@@ -10,7 +10,10 @@ import type { Lane } from './lanes.ts';
 import { type Destination, KeyLink, WriteTicket } from './write-ticket.ts';
 import { hashOf, isRange, type Span } from './written-keys.ts';
 
-/** A range is compared with every earlier write. So beyond this many, it first waits for the range so many before it. */
+/**
+ * A range write is compared with every earlier write. To bound that cost, a range write beyond this many first waits
+ * for the range write this many positions before it.
+ */
 const rangesMax = 128;
 
 export const earlierWriteIsLate = 'no answer in time to an earlier write to the same key';
@@ -26,13 +29,15 @@ type OrderSettings = {
   readonly login: Credentials;
 };
 
-/** The position that a `Reservation` offers to the call that it makes, and whether that is its last call. */
+/**
+ * The position that a `Reservation` offers to the call that it makes, and whether that call is the reservation's last.
+ */
 export type Offer = { readonly ticket: WriteTicket; readonly isLast: boolean };
 
 /**
- * Keeps the writes of a client to each key in the order of their calls. It owns their tickets: others report what happens to
- * a write, and ask whether it may be sent. A write is sent when those before it have ended, or behind them by the rules of
- * `following.ts`.
+ * Keeps a client's writes to each key in call order. This class owns the tickets: callers report what happens to a
+ * write, and ask whether it may be sent. A write is sent when its predecessors have ended, or is pipelined behind them
+ * by the rules of `following.ts`.
  */
 export class WriteOrder {
   readonly #settings: OrderSettings;
@@ -40,7 +45,10 @@ export class WriteOrder {
   readonly #queues = new KeyQueues();
   readonly #withRanges = new Set<WriteTicket>();
   readonly #latestRanges: WriteTicket[] = [];
-  /** The keys whose queue of several writes has ended in this iteration. Their callers are likely to write again. */
+  /**
+   * The hashes of the keys whose queue of several writes has drained in this iteration of the event loop. Their callers
+   * are likely to write again.
+   */
   readonly #hot = new Set<number>();
   #offer: Offer | null = null;
   #last: WriteTicket | null = null;
@@ -74,12 +82,15 @@ export class WriteOrder {
     return ticket;
   }
 
-  /** Queues a reservation, or lets it share the position of the one that is making it. `unreserve` must follow. */
+  /** Queues a reservation. A nested reservation shares the outer reservation's position. `unreserve` must follow. */
   reserve(spans: readonly Span[]): Offer {
     return this.#takeOffer(spans) ?? { ticket: this.#append(spans), isLast: true };
   }
 
-  /** Offers a position to the write that `call` begins. Calls `untaken` if it begins none for these keys before it returns. */
+  /**
+   * Offers a position to the write that `call` begins. Calls `untaken` if `call` returns without beginning a write to
+   * these keys.
+   */
   offer<Result>(offer: Offer, call: () => Result, untaken: () => void): Result {
     this.#offer = offer;
     try {
@@ -108,7 +119,7 @@ export class WriteOrder {
     return this.#queues.last(hash) !== null || this.#hot.has(hash);
   }
 
-  /** Whether a write may be sent now like this, or with null to some member. */
+  /** Whether a write may be sent now as `departure` describes. With null, whether it may be sent to some member. */
   maySend(ticket: WriteTicket, departure: Departure | null): boolean {
     if (ticket.blocker === null) return true;
     if (ticket.readsFirst) return false;
@@ -117,16 +128,22 @@ export class WriteOrder {
       : mayFollowInLane(ticket, departure, this.#iteration);
   }
 
-  /** Where the write before this one has just been sent. The lanes let a write follow only there. */
+  /**
+   * The route on which the preceding write has just been sent. Within a lane, a write may follow only on that route.
+   */
   routeToFollow({ blocker }: WriteTicket): Destination | null {
     return blocker?.state === 'sent' && blocker.iteration === this.#iteration ? blocker.route : null;
   }
 
-  /** The sequence numbers that an attempt names as its predecessors. Undefined if there are none, or nobody would check them. */
+  /**
+   * The sequence numbers that an attempt names as its predecessors. Undefined if there are none, or the cluster does
+   * not check the order.
+   */
   predecessors(ticket: WriteTicket, id: WriteId): number[] | undefined {
     if (ticket.blocker === null || !this.isChecked) return undefined;
     const sequences: number[] = [];
-    // One that is not before it has left a session that has expired, where this attempt will be refused.
+    // Skip a predecessor without a lower number in this session. It has moved on from an expired session, so this
+    // attempt will be refused anyway.
     for (const earlier of predecessorsOf(ticket) ?? [])
       if (isBefore(earlier.id, id)) sequences.push(earlier.id.sequence);
     return sequences.length === 0 ? undefined : sequences;
@@ -144,15 +161,16 @@ export class WriteOrder {
     this.#depart(ticket, id, route);
   }
 
-  /** Its attempt has failed, or it has left its batch. */
+  /** Called when a write's attempt has failed, or the write has left its batch. */
   unsent(ticket: WriteTicket): void {
     ticket.state = 'unsent';
     ticket.batch = null;
   }
 
   /**
-   * The cluster has refused a write for its predecessor, and will refuse those that were sent behind it. No new write may follow
-   * them, or a key that always has a write under way would never get out of that chain.
+   * Called when the cluster has refused a write because of its predecessor. The writes pipelined behind it will be
+   * refused too, so mark them as unsent. Otherwise new writes would follow them, and on a hot key the refusals would
+   * never end.
    */
   refusedOutOfOrder(ticket: WriteTicket): void {
     const doomed = [ticket];
@@ -165,8 +183,8 @@ export class WriteOrder {
   }
 
   /**
-   * Resolves when a change lets the write be sent, which may have passed when the caller goes on. Rejects with
-   * `client-closed`, `deadline-exceeded` or `cancelled`.
+   * Resolves when the write may be sent. That may no longer hold when the caller resumes. Rejects with `client-closed`,
+   * `deadline-exceeded` or `cancelled`.
    */
   wait(ticket: WriteTicket, deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
     if (signal?.aborted === true) return Promise.reject(cancelled(signal, 'none'));
@@ -177,21 +195,25 @@ export class WriteOrder {
     });
   }
 
-  /** Whether `admit` would let a write wait. */
+  /** Whether `admit` would make the write wait. */
   delays(ticket: WriteTicket): boolean {
     return !this.maySend(ticket, null) && !this.#isFull && !this.#isClosed;
   }
 
   /** Like `wait`, without a promise. `settle` is called amid a change of the queues, so it must not write at once. */
   beginWait(ticket: WriteTicket, deadline: Deadline, settle: Settle): Wait {
-    // The writes that wait for each other share a backlog. One between them may not wait yet, as while its value is validated.
+    // Writes in one chain share a backlog. The direct predecessor may not be waiting yet, for example while its value
+    // is validated, so also look one write further.
     let blocker = ticket.blocker ?? ticket;
     if (blocker.backlog === null && blocker.blocker?.backlog) blocker = blocker.blocker;
     ticket.backlog ??= blocker.backlog ??= new AdmissionQueue(this.#settings.clock, () => this.#lateError());
     return (ticket.wait = ticket.backlog.add(deadline, settle));
   }
 
-  /** The first wait of a write, or null if it need not wait. Also rejects with `client-overloaded`. */
+  /**
+   * Like `wait`, for a write's first wait. Returns null if there is no need to wait. May also reject with
+   * `client-overloaded`.
+   */
   admit(ticket: WriteTicket, deadline: Deadline, signal: AbortSignal | undefined): Promise<void> | null {
     if (this.maySend(ticket, null)) return null;
     if (!this.#isFull) return this.wait(ticket, deadline, signal);
@@ -220,7 +242,10 @@ export class WriteOrder {
     return this.#tickets > this.#settings.callsMax + this.#settings.queuedCallsMax;
   }
 
-  /** A program that wraps the methods of the client may write other keys first. */
+  /**
+   * Takes the offered position only for a write to its keys: a wrapper around a client method may write other keys
+   * first.
+   */
   #takeOffer(spans: readonly Span[]): Offer | null {
     const offer = this.#offer;
     if (offer === null || (spans.length > 0 && !spans.some(({ key }) => offer.ticket.has(key)))) return null;
@@ -260,14 +285,14 @@ export class WriteOrder {
       if (this.#withRanges.size === 0) this.#latestRanges.length = 0;
     }
     ticket.barrier?.barred?.delete(ticket);
-    // All queues change before a write is woken, because it may have this one as a predecessor in several ways.
+    // Update all queues before waking a write, because that write may follow this one through several keys or ranges.
     const barred = ticket.barred;
     ticket.barred = null;
     for (const each of barred ?? []) {
       const from = each.isPostponed ? each.earlier : earlier;
       this.#bar(each, this.#withRanges.size > 0 ? from : null);
     }
-    // A write that follows with many keys is woken once, because each time all of those are looked at.
+    // Wake each follower only once, because every wake-up checks all of the follower's keys.
     let followers: Set<WriteTicket> | null = null;
     for (let link = ticket.links; link !== null; link = link.sibling) {
       const follower = link.later?.ticket;
@@ -308,7 +333,7 @@ export class WriteOrder {
 
   #placeAmongRanges(ticket: WriteTicket): void {
     if (this.#isFull) {
-      // It is about to be refused, so the search would be in vain.
+      // The write is about to be refused, so skip the search.
       const [oldest = ticket] = this.#withRanges;
       if (oldest !== ticket) return setBarrier(ticket, oldest, true);
     }

@@ -13,13 +13,13 @@ export class KeyLink {
   readonly hash: number;
   /** The entry of the same write for another key. */
   readonly sibling: KeyLink | null;
-  /** The next entry in `WriteTicket.behind`. */
+  /** The next link in `WriteTicket.behind`. */
   nextBehind: KeyLink | null = null;
   earlier: KeyLink | null = null;
   later: KeyLink | null = null;
   nextInBucket: KeyLink | null = null;
   isQueued = false;
-  /** Whether the queue had another write when this one came. */
+  /** Whether the queue already had a write when this link was appended. */
   wasBehind = false;
 
   constructor(ticket: WriteTicket, key: Uint8Array) {
@@ -31,7 +31,7 @@ export class KeyLink {
 }
 
 /**
- * Where a write is. Later writes to its keys may follow it unless it is `unsent`.
+ * The state of a write. Later writes to its keys may follow it unless it is `unsent`.
  *
  * - `unsent`: it waits for earlier writes, a slot, a connection or its retry, or is with the voters of a nilext write. So is
  *   one whose attempt is bound to be refused.
@@ -39,39 +39,47 @@ export class KeyLink {
  * - `sent`: an attempt is under way.
  *
  * The transitions are `unsent` to `batched` or `sent`, `batched` to `sent`, `sent` to `sent` by a hedged copy, and both
- * back to `unsent`. A ticket can end in each state.
+ * back to `unsent`. A ticket can end in any state.
  */
 export type WriteState = 'unsent' | 'batched' | 'sent';
 
 /**
- * The position of a write among the unfinished writes of its client. Only `WriteOrder` and its queues change it. A class: see
- * `PreparedCall`.
+ * The position of a write among the unfinished writes of its client. Only `WriteOrder` and its queues change it. For
+ * why this is a class, see `PreparedCall`.
  */
 export class WriteTicket {
   links: KeyLink | null = null;
-  /** The links that came behind another write. No other link ever gets an `earlier` one. `findBlocker` drops those that are free. */
+  /**
+   * The links that were queued behind another write. No other link ever gets an `earlier` link. `findBlocker` drops the
+   * links that no longer have one.
+   */
   behind: KeyLink | null = null;
-  /** The hashes of its links, once `has` needs them. A reservation is asked for each of its calls. */
+  /** The hashes of the links, cached by `has`, which runs for each call of a reservation. */
   hashes: Set<number> | null = null;
   ranges: Span[] | null = null;
-  /** Its neighbours among all tickets. */
+  /** The neighbours in the list of all tickets. */
   earlier: WriteTicket | null = null;
   later: WriteTicket | null = null;
-  /** The nearest earlier write that it must not pass, because a range of one of the two has a key of the other. */
+  /**
+   * The nearest earlier write that this write must not overtake, because a range of either contains a key of the other.
+   */
   barrier: WriteTicket | null = null;
   /** Whether `barrier` only delays the search for such a write. */
   isPostponed = false;
-  /** The writes whose barrier it is. */
+  /** The writes that have this write as their barrier. */
   barred: Set<WriteTicket> | null = null;
-  /** The write for which it would wait. If there are several, it is one of them. Without one, the order lets it do anything. */
+  /**
+   * An unfinished write that this write must follow: any one, if there are several. If null, the order imposes no
+   * limit.
+   */
   blocker: WriteTicket | null = null;
-  /** Whether a write has ever been queued right behind it, or barred by it. */
+  /** Whether a write has ever been queued right behind this write, or barred by it. */
   wasFollowed = false;
-  /** Where the cluster does not check the order. Null if it neither follows a write nor is followed by one before its end. */
+  /** The write's `Lane`, used if the cluster does not check the order. Null if the write must not be pipelined. */
   lane: string | null = null;
 
   state: WriteState = 'unsent';
-  /** Its id, sequence number and iteration of the event loop when it was last batched or sent. */
+  /** The write's id, route, batch and iteration of the event loop when it was last batched or sent. */
   id: WriteId | null = null;
   route: Destination | null = null;
   batch: object | null = null;
@@ -79,33 +87,33 @@ export class WriteTicket {
   /** Orders the latest attempts of all tickets. 0 before the first one. */
   attempt = 0;
 
-  /** The call, and the reservations if it has some. The ticket ends with the last of them. */
+  /** Counts the call and any reservations that use this ticket. The ticket ends when the count reaches 0. */
   users = 1;
-  /** Whether its reservations make no further call, unless this one fails because its `lease` has ended. */
+  /** Whether the ticket's reservations make no further call, unless this call fails because its `lease` has ended. */
   isLastCall = true;
   lease = 0n;
-  /** Whether it follows no unfinished write, because its reservation reads the keys first. */
+  /** Whether the write must wait until all earlier writes have ended, because its reservation reads the keys first. */
   readsFirst = false;
 
-  /** The queue in which it waits or has waited, and when its latest wait ended. */
+  /** The queue in which the write waits or has waited. `releasedMs` is when its latest wait ended. */
   backlog: AdmissionQueue | null = null;
   wait: Wait | null = null;
   releasedMs = 0;
-  /** When the window let it pass. */
+  /** When the `WriteWindow` admitted the write. */
   admittedMs = 0;
 
-  /** The value for `blocker`, after a change of its barrier or of what is before one of its links. */
+  /** Computes `blocker` after the barrier, or the predecessor of a link, has changed. */
   findBlocker(): WriteTicket | null {
     for (; this.behind !== null; this.behind = this.behind.nextBehind)
       if (this.behind.earlier !== null) return this.behind.earlier.ticket;
     return this.barrier;
   }
 
-  /** Whether one of its ranges has a key of the other write, or the beginning of one of its ranges. */
+  /** Whether a range of this write contains a key of the other write, or the start of one of the other's ranges. */
   covers(other: WriteTicket): boolean {
     if (this.ranges === null) return false;
     for (const range of this.ranges) {
-      // Keys are not copied. One whose array the caller has filled again may have been any key.
+      // Keys are not copied. If the hash differs, the caller has reused the array, so assume an overlap.
       for (let link = other.links; link !== null; link = link.sibling)
         if (covers(range, link.key) || hashOf(link.key) !== link.hash) return true;
       if (other.ranges?.some(({ key }) => covers(range, key)) === true) return true;
@@ -113,7 +121,7 @@ export class WriteTicket {
     return false;
   }
 
-  /** Whether its ranges have all keys of the other write. */
+  /** Whether this write's ranges contain all keys of the other write. */
   contains(other: WriteTicket): boolean {
     const { ranges } = this;
     if (ranges === null) return false;
@@ -124,7 +132,7 @@ export class WriteTicket {
     return (other.ranges ?? []).every((each) => ranges.some((range) => coversRange(range, each)));
   }
 
-  /** Whether it was made for this key. */
+  /** Whether the ticket was created for this key. */
   has(key: Uint8Array): boolean {
     const hash = hashOf(key);
     if (this.links?.hash === hash) return true;

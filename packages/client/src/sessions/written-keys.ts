@@ -1,6 +1,6 @@
 import { expiringService, kvService, tellEffects, type TxnRequest } from '@quorate/protocol/internal';
 
-/** A key, or with a `rangeEnd` that is not empty a range, as in the API. */
+/** A key or, if `rangeEnd` is not empty, a range, as in the API. */
 export type Span = { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array; readonly lease?: bigint };
 
 const { put, deleteRange, txn } = kvService.methods;
@@ -24,13 +24,13 @@ export function isRange(span: Span): span is Span & { readonly rangeEnd: Uint8Ar
   return span.rangeEnd !== undefined && span.rangeEnd.length > 0;
 }
 
-/** Whether a range has the key. The end "\0" means that it has no upper bound. */
+/** Whether a range contains the key. The end "\0" means that it has no upper bound. */
 export function covers(range: Span, key: Uint8Array): boolean {
   if (!isRange(range) || isBelow(key, range.key)) return false;
   return hasNoEnd(range.rangeEnd) || isBelow(key, range.rangeEnd);
 }
 
-/** Whether a range has all keys of another one. */
+/** Whether a range contains all keys of another range. */
 export function coversRange(range: Span, other: Span): boolean {
   if (!isRange(range) || !isRange(other) || !covers(range, other.key)) return false;
   return hasNoEnd(range.rangeEnd) || (!hasNoEnd(other.rangeEnd) && !isBelow(range.rangeEnd, other.rangeEnd));
@@ -47,7 +47,7 @@ function isBelow(one: Uint8Array, other: Uint8Array): boolean {
   return (one[index] ?? -1) < (other[index] ?? -1);
 }
 
-/** FNV-1a, cut to a number for which V8 needs no object. Keys with the same hash only share a queue. */
+/** FNV-1a, truncated so that V8 needs no heap number. A collision only makes two keys share a queue. */
 export function hashOf(key: Uint8Array): number {
   let hash = 0x811c9dc5;
   for (let index = 0; index < key.length; index++)

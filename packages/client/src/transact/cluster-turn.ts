@@ -17,27 +17,30 @@ import { QuorateError } from '../quorate-error.ts';
 import { toKeyText } from './key-text.ts';
 import type { KnownState } from './snapshot-reader.ts';
 
-/** The first can fail by a commit that was on its way before the members knew of the turn. */
+/** The first attempt can conflict with a commit that was in flight before the members knew of the turn. */
 const attemptsPerTurn = 2;
-/** The share of `timeoutMs` for which one request waits. A read leaves half of its time for another endpoint. */
+/**
+ * The share of `timeoutMs` for which one request waits for the turn. It is below one half, because a read keeps half of
+ * its time for a retry at another endpoint.
+ */
 const waitShare = 0.4;
 /** After so long in the queue, a transaction tries without its turn. */
 const waitMaxMs = 300_000;
 
-/** A turn that ends before the run does would hold the others up for nothing. */
+/** Whether an attempt can finish within one turn. If it cannot, its turn would block other transactions in vain. */
 export function fitsTurn(attemptMs: number): boolean {
   return holdMinMs + attemptMs <= holdMaxMs;
 }
 
-/** The place of one transaction in the cluster's queue, which a failed commit gives it (decision 0033). */
+/** One transaction's place in the cluster's queue. A failed commit enters it into that queue (decision 0033). */
 export class ClusterTurn implements Disposable {
   readonly #caller: Caller;
   #id: number;
-  /** Whether the client's previous commit has reserved the place, and this transaction has sent none yet. */
+  /** Whether the client's previous commit has reserved the place, and this transaction has not sent a commit yet. */
   #isReserved: boolean;
-  /** The place that the last commit has asked for on behalf of the client's next transaction, or 0. */
+  /** The id of the place that the last commit has asked for on behalf of the client's next transaction, or 0. */
   nextId = 0;
-  /** The commits that have failed since it entered the queue, with the one that entered it. 0 outside of the queue. */
+  /** The number of failed commits, from the one that entered the transaction into the queue. 0 outside the queue. */
   #failures = 0;
 
   constructor(caller: Caller, reservedId = 0) {
@@ -51,9 +54,10 @@ export class ClusterTurn implements Disposable {
   }
 
   /**
-   * Sends a commit with its turn, and resolves to whether it has succeeded. With `wantsTurn`, a failure leaves the transaction in
-   * the queue, unless its turn is used up. So one that fails because of writes that take no turns pauses outside of the queue.
-   * With `reserves`, a success in the queue takes a new place at its end.
+   * Sends a commit with its turn, and resolves to whether it has succeeded. With `wantsTurn`, a failure leaves the
+   * transaction in the queue, unless its turn is used up. So a transaction that keeps conflicting with plain writes,
+   * which take no turns, backs off outside the queue. With `reserves`, a queued commit that succeeds reserves a new
+   * place at the end of the queue.
    */
   async commit(
     wantsTurn: boolean,
@@ -64,7 +68,7 @@ export class ClusterTurn implements Disposable {
     const { sender } = this.#caller;
     const stays = wantsTurn && this.#failures < attemptsPerTurn && fitsTurn(attemptMs);
     this.nextId = reserves && stays && this.isQueued ? this.#newId() : 0;
-    // Both need cluster version 5.
+    // Turns need cluster version 5, as do the order checks that `isChecked` reports.
     if (!sender.order.isChecked || (!this.isQueued && !stays)) return send(undefined);
     this.#id ||= this.#newId();
     const holdMs = stays ? holdMsFor(attemptMs) : 0;
@@ -76,8 +80,8 @@ export class ClusterTurn implements Disposable {
   }
 
   /**
-   * Waits for the turn, and reads these keys. Resolves to null if the server does not do that. `keepsWaiting` is asked whenever the
-   * cluster has answered that others are still ahead.
+   * Waits for the turn, and reads these keys. Resolves to null if the server cannot serve the request. `keepsWaiting`
+   * is asked whenever the cluster has answered that other transactions are still ahead.
    */
   async reach(
     keys: readonly Uint8Array[],
@@ -108,8 +112,9 @@ export class ClusterTurn implements Disposable {
       }
       return { revision, history: sender.cluster.current, entries };
     } catch (error) {
-      // A proxy may lack the method, and the entries may be too large for one answer. If the cause concerns the transaction too,
-      // its own requests meet it. Only an outage is passed on, which would take them another `timeoutMs`.
+      // A proxy may lack the method, and the entries may be too large for one answer. If the cause also affects the
+      // transaction, its own requests will report it. Rethrow only an outage, which those requests would need another
+      // `timeoutMs` to detect.
       if (error instanceof QuorateError && (!error.isOutage || error.code === 'overloaded')) return null;
       throw error;
     }
@@ -127,7 +132,7 @@ export class ClusterTurn implements Disposable {
 
 export function leaveQueue({ root }: Caller, id: number): void {
   const request = { compare: [], success: [], failure: [], turn: { id, holdMs: 0, yields: false } };
-  // It may be sent twice. If it fails, the turn ends with its time.
+  // The request is idempotent, so send it as a read. If it fails, the turn expires by itself.
   const leave = (): Promise<unknown> =>
     sendTransaction(root, { request, kind: 'read' }, { timeoutMs: holdMinMs });
   void Promise.allSettled([inBackground('transact', leave)]);

@@ -10,7 +10,10 @@ function readsOf(caller: Caller, { reads, snapshot }: Attempt): readonly Compari
   return reads.comparisons(snapshot.state?.revision ?? 0, caller.sender.order.isChecked) ?? [];
 }
 
-/** The first comparison that is known to be false. A failed commit does not say which one was, so this asks for each. */
+/**
+ * The first comparison that is known to be false. A failed commit does not say which comparison was false, so each is
+ * checked separately.
+ */
 async function firstFalse(
   caller: Caller,
   all: readonly Comparison[],
@@ -29,7 +32,7 @@ export async function hasOutdatedReads(
   return (await firstFalse(caller, readsOf(caller, attempt), call)) !== undefined;
 }
 
-/** The error after the last attempt. */
+/** Builds the `conflict` error that is thrown after the last attempt. */
 export async function conflictOf(
   caller: Caller,
   attempt: Attempt,
@@ -50,7 +53,10 @@ export function updateConflict(key: string, attempts: number): QuorateError {
   return new QuorateError('conflict', message, { key });
 }
 
-/** Its outcome is not `none`, because a program that tried again would repeat the function's own writes. */
+/**
+ * The error for a callback that conflicts with itself. The outcome is not `none`, because a retry would repeat the
+ * writes that the callback made directly with the client.
+ */
 export function ownConflict(key: string, isUpdate: boolean, runs: number): QuorateError {
   const message = `the function of ${isUpdate ? 'update' : 'transact'} read ${JSON.stringify(key)} and changed it through the client, so it conflicts with itself. Nothing was committed, but it ran ${runs === 1 ? 'once' : `${runs} times`}, and its writes through the client stay`;
   const hint = isUpdate

@@ -5,25 +5,31 @@ import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { toKeyText } from './key-text.ts';
 
-/** The entries for one name, in order; how many of them are no updates; and how often the cluster has served the first. */
+/**
+ * The queue for one name. `transactions` counts the entries that are not updates. `moves` counts signs of progress: an
+ * entry has finished, or the cluster has answered a waiting entry.
+ */
 type Queue = { readonly entries: Set<QueueEntry>; transactions: number; moves: number };
 
 /** A transaction in the queues of its names. */
 export type QueueEntry = {
-  /** Empty when it has left. */
+  /** Empty once the entry has left its queues. */
   names: readonly string[];
   readonly isUpdate: boolean;
-  /** Whether an earlier entry for its keys is no update. */
+  /** Whether an earlier entry for the same keys is a transaction rather than an update. */
   followsTransaction: boolean;
-  /** The number of queues in which it is not the first. */
+  /** The number of queues in which the entry is not the first. */
   behind: number;
-  /** Aborted when it has become the first in all. */
+  /** Aborted when the entry has become the first in all its queues. */
   first: AbortController | null;
-  /** While its function runs: since when, and its `timeoutMs`. */
+  /** While the entry's callback runs: the start time and the `timeoutMs`. */
   running: { readonly sinceMs: number; readonly limitMs: number } | null;
 };
 
-/** Added to the names of slow transactions, so that quick ones do not wait behind them. No name of a key has this character. */
+/**
+ * Added to the names of slow transactions, so that quick ones do not wait behind them. The character is outside
+ * Latin-1, so no encoded key contains it.
+ */
 export const slowSuffix = '\u{101}';
 
 export function queueNameOf(caller: Caller, key: Uint8Array): string {
@@ -33,12 +39,12 @@ export function queueNameOf(caller: Caller, key: Uint8Array): string {
 const queuesOf = new WeakMap<object, LocalQueues>();
 
 /**
- * Runs the transactions and updates of one client that write the same key one after the other, because they would only conflict
- * with each other. So the client takes one place in the cluster's queue, and not thousands. An entry joins all its queues at
- * once, so no two entries wait for each other.
+ * Runs the transactions and updates of one client that write the same key one after the other, because they would only
+ * conflict with each other. So the client takes one place in the cluster's queue, and not thousands. An entry joins all
+ * its queues at once, so entries cannot deadlock.
  */
 export class LocalQueues {
-  /** A client and its namespaces have the same. */
+  /** A client and its namespaces share one instance. */
   static of({ root }: Caller): LocalQueues {
     const queues = queuesOf.get(root) ?? new LocalQueues();
     queuesOf.set(root, queues);
@@ -48,7 +54,7 @@ export class LocalQueues {
   readonly #queues = new Map<string, Queue>();
   #waiting = 0;
 
-  /** `leave` must follow. */
+  /** Appends an entry to the named queues. The caller must call `leave` later. */
   enter(names: Iterable<string>, isUpdate: boolean): QueueEntry {
     const entry: QueueEntry = {
       names: [...new Set(names)],
@@ -83,12 +89,15 @@ export class LocalQueues {
     entry.names = [];
   }
 
-  /** The cluster has answered an entry that waits for its turn there, so those behind it have no reason to give up. */
+  /** Notes that the cluster has answered an entry that awaits its turn, so that the entries behind it keep waiting. */
   noteAnswer({ names }: QueueEntry): void {
     for (const name of names) (this.#queues.get(name) as Queue).moves += 1;
   }
 
-  /** Runs the program's function. It may hang, so the entry leaves when it is cancelled, or when another has waited in vain. */
+  /**
+   * Runs the transaction's callback. The callback may hang, so the entry leaves its queues if it is cancelled, or if
+   * the callback outlasts its timeout and a waiting entry gives up.
+   */
   async during<Result>(
     { settings }: Caller,
     entry: QueueEntry,
@@ -105,7 +114,7 @@ export class LocalQueues {
     }
   }
 
-  /** Removes the first entries of these queues whose function has outlasted their time limit. */
+  /** Removes entries from the front of these queues if their callback has outlasted its timeout. */
   #removeHung({ names }: QueueEntry, nowMs: number): void {
     for (const name of names) {
       for (const first of (this.#queues.get(name) as Queue).entries) {
@@ -134,7 +143,7 @@ export class LocalQueues {
       throw new QuorateError('client-overloaded', message, key === undefined ? {} : { key });
     }
     const first = (entry.first = new AbortController());
-    // One signal with the listeners of many updates would warn of a leak.
+    // Use a separate signal, because Node.js warns of a leak if many updates listen to the same signal.
     using own = new LinkedSignal(signal);
     const moves = (): number =>
       entry.names.reduce((sum, name) => sum + (this.#queues.get(name) as Queue).moves, 0);

@@ -8,14 +8,14 @@ import { isIn, toKeyText } from './key-text.ts';
 /** The highest limit on comparisons that a member of Quorate can have. */
 const listedKeysMax = 10_000;
 
-/** A range as far as a loop has got. */
+/** The part of a range that the program has iterated over. */
 export class RangeRead {
   /** The range that the program has asked for. */
   readonly whole: WireRange;
-  /** The part on which the program's result may depend. Null before it has seen anything. */
+  /** The part on which the program's result may depend. Null before the program has seen anything. */
   seen: WireRange | null = null;
   count = 0;
-  /** Those that were counted, for servers that cannot compare a count. */
+  /** The first `listedKeysMax` keys, for servers that cannot compare a count. */
   readonly keys: Uint8Array[] = [];
   /** The revision of each of `keys`. */
   readonly modRevisions: number[] = [];
@@ -27,7 +27,7 @@ export class RangeRead {
   add({ key, modRevision }: KeyValue): void {
     this.count += 1;
     if (this.keys.length === listedKeysMax) return;
-    // The key shares the memory of a whole page.
+    // Copy the key, because it shares the memory of a whole page.
     this.keys.push(Uint8Array.from(key));
     this.modRevisions.push(modRevision);
   }
@@ -56,7 +56,10 @@ export class ReadSet {
     return read;
   }
 
-  /** The revision at which each key was read, alone or in a range, by `toKeyText`. 0 for a key that `get` has found missing. */
+  /**
+   * The revision at which each key was read, alone or in a range, keyed by `toKeyText`. 0 for a key that `get` has
+   * found missing.
+   */
   revisions(): ReadonlyMap<string, number | undefined> {
     const all = new Map<string, number | undefined>();
     for (const [text, { modRevision }] of this.#keys) all.set(text, modRevision);
@@ -65,12 +68,12 @@ export class ReadSet {
     return all;
   }
 
-  /** The ranges that have one of these keys, given as by `toKeyText`. */
+  /** The ranges read that contain one of these keys. The keys are encoded by `toKeyText`. */
   rangesWith(keys: readonly string[]): readonly WireRange[] {
     return this.#ranges.map(({ whole }) => whole).filter((range) => keys.some(isIn(range)));
   }
 
-  /** A key, or the start of a range, that these writes have changed. */
+  /** Returns a key that was read and that the direct writes have changed. For a range, returns the range's start. */
   changedBy({ puts, deletions }: DirectWrites, caller: Caller): Uint8Array | undefined {
     if (puts.length + deletions.length === 0) return undefined;
     const textOf = (key: Uint8Array): string => toKeyText(caller.wholeKey(key));
@@ -89,8 +92,9 @@ export class ReadSet {
   }
 
   /**
-   * If no key of a range is newer than the snapshot, the range can only have lost keys. Its count shows that it has not, and
-   * without `mayCount` a comparison for each key does. Returns null if those would be too many for any server.
+   * Builds the commit's comparisons. If no key of a range is newer than the snapshot, the range can only have lost
+   * keys. Comparing its key count rules that out. Without `mayCount`, each key gets a comparison instead. Returns null
+   * if those would be too many for any server.
    */
   comparisons(revision: number, mayCount: boolean): Comparison[] | null {
     const all = Array.from(this.#keys.values(), ({ key, modRevision }) =>

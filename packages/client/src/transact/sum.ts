@@ -3,7 +3,7 @@ import { decodeText } from '../bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { QuorateError } from '../quorate-error.ts';
 
-/** As at the server, a longer value is no number. */
+/** As at the server, a longer value does not count as a number. */
 const numberMaxBytes = 32;
 
 /** The result of an increment, by the rules of the server. Throws `not-a-number`, `overflow` or `out-of-bounds`. */

@@ -14,7 +14,7 @@ export type Write = {
   readonly operation: Operation;
 };
 
-/** The entry that a write will make. It has no revisions yet. */
+/** The entry as it will be after the write. Its revisions are still 0. */
 export function entryOf({ key, value, options }: Write, stored: KeyValue | null): KeyValue | null {
   if (value === null) return null;
   const lease = (options.keepLease === true ? stored?.lease : options.lease) ?? 0n;
@@ -28,7 +28,7 @@ export function entryOf({ key, value, options }: Write, stored: KeyValue | null)
   });
 }
 
-/** What the program has done with the result of a write, or with promises that it has made of it. */
+/** What the program has done with the result of a write, or with promises derived from that result. */
 type Use = { isAwaited: boolean; isCaught: boolean };
 
 class Outcome<Value> extends Promise<Value> {
@@ -45,9 +45,12 @@ class Outcome<Value> extends Promise<Value> {
   }
 }
 
-/** The writes of an attempt. Those of one key take effect in the order of their calls, also if they must wait for a read or a schema. */
+/**
+ * The writes of an attempt. Writes to the same key take effect in call order, even if they must wait for a read or a
+ * schema.
+ */
 export class WriteSet {
-  /** The latest of each key. They never reject. */
+  /** The latest write of each key. These promises never reject. */
   readonly #writes = new Map<string, Promise<Write | undefined>>();
   readonly #pending = new Set<Use>();
   readonly #failures: {
@@ -70,7 +73,7 @@ export class WriteSet {
     return this.#writes.get(toKeyText(key));
   }
 
-  /** The present writes to a range, in the order of their keys. */
+  /** The writes made so far to a range, sorted by key. */
   async in(range: WireRange): Promise<Write[]> {
     const keys = [...this.#writes.keys()].filter(isIn(range)).sort();
     return (await Promise.all(keys.flatMap((key) => this.#writes.get(key) ?? []))).filter(
@@ -85,8 +88,8 @@ export class WriteSet {
   }
 
   /**
-   * Replaces the write of a key by what `next` makes of it. If `next` fails, the key stays as it was. The program can handle
-   * that by the result. If it does not await the result, the attempt fails.
+   * Replaces the buffered write of a key with the write that `next` computes from it. If `next` fails, the earlier
+   * write stays and the returned promise rejects. Unless the program catches that rejection, the attempt fails.
    */
   change<Result>(
     key: Uint8Array,

@@ -3,7 +3,7 @@ import { UndoError } from './undo-error.ts';
 
 /** One write of an undo. */
 export type Change = {
-  /** Its position in the plan, from 0. */
+  /** The change's position in the plan, from 0. */
   readonly index: number;
   readonly key: Uint8Array;
   /** Null deletes the key. */
@@ -11,9 +11,9 @@ export type Change = {
   readonly lease: bigint;
   /** A new time to live, in place of a lease. 0 for none. */
   readonly ttlSeconds: number;
-  /** If the lease is a TTL, when that ends by this machine's clock. Otherwise 0. */
+  /** If the lease implements a TTL, when the TTL ends by this machine's clock. Otherwise 0. */
   readonly endsAtMs: number;
-  /** The revision of the key's last change when the preview was made. 0 if it did not exist. */
+  /** The revision of the key's last change when the preview was made. 0 if the key did not exist. */
   readonly seenRevision: number;
 };
 
@@ -23,8 +23,9 @@ const headerBytes = 32;
 const blockBytes = 1024 * 1024;
 
 /**
- * The changes that a preview has shown, so that exactly these are written, even if their history is compacted meanwhile.
- * All but the last megabyte is in a temporary file, which loses its name at once: no crash leaves values behind.
+ * The changes that a preview has shown, so that exactly these are written, even if their history is compacted
+ * meanwhile. All but the last megabyte is in a temporary file, which is unlinked at once, so that a crash leaves no
+ * values on disk.
  */
 export class ChangeList implements AsyncDisposable {
   count = 0;
@@ -65,7 +66,7 @@ export class ChangeList implements AsyncDisposable {
     this.#tailBytes = 0;
   }
 
-  /** Each block has whole changes. */
+  /** Yields the encoded changes in blocks. No change spans two blocks. */
   async *blocks(): AsyncGenerator<Buffer, void> {
     try {
       if (this.#file !== null) yield* readFrames(this.#file, 0, this.#fileBlocks);
@@ -84,7 +85,10 @@ export class ChangeList implements AsyncDisposable {
   }
 }
 
-/** No change has both a new TTL and an end, so they share a field. Release 0.3.0 ignores the negative number of an end. */
+/**
+ * No change has both `ttlSeconds` and `endsAtMs`, so they share a field. `endsAtMs` is stored as a negative number,
+ * which release 0.3.0 ignores.
+ */
 function encode({ key, value, lease, ttlSeconds, endsAtMs, seenRevision }: Omit<Change, 'index'>): Buffer {
   const record = Buffer.allocUnsafe(headerBytes + key.length + (value?.length ?? 0));
   record.writeUInt32LE(key.length, 0);

@@ -6,25 +6,28 @@ import { type Cluster, wallTimeOf, type Entry, hasCode } from './entries.ts';
 import type { Progress } from './journal.ts';
 import { UndoError } from './undo-error.ts';
 
-/** The defaults of `--max-txn-ops` and, with room for the envelope, `--max-request-bytes`. No method tells a member's own. */
+/**
+ * The defaults of `--max-txn-ops` and, with room for the envelope, `--max-request-bytes`. No API call reports a
+ * member's actual limits.
+ */
 const defaults = { operations: 128, bytes: 1.5 * 1024 * 1024 - 1024 };
 /** The highest `--max-txn-ops`. */
 const operationsMax = 10_000;
-/** The highest `--max-request-bytes`, and by how much a request that only reads may exceed a member's. */
+/** The highest `--max-request-bytes`, and by how much a request that only reads may exceed a member's limit. */
 const request = { maxBytes: 16 * 1024 * 1024, slackBytes: 512 * 1024 };
-/** What a comparison and a put take besides keys and value, at most. */
+/** The maximum size of a comparison and a put, excluding the keys and the value. */
 const overheadBytes = 56;
 const namedMax = 20;
 
-/** A key that is not as the preview saw it. */
+/** A key that cannot be written as previewed, because the key has changed or the lease has ended. */
 export type Conflict = {
   readonly key: Uint8Array;
   readonly reason: 'created' | 'changed' | 'deleted' | 'lease-ended';
 };
 
-/** What lets a later run go on. */
+/** Records the plan and its progress, so that a later run can resume the undo. */
 export interface WriteLog {
-  /** Makes the changes durable, unless they are. */
+  /** Makes the plan durable. Does nothing if it is durable already. */
   keep(): Promise<void>;
   record(progress: Progress): Promise<void>;
 }
@@ -35,10 +38,10 @@ export class ChangeWriter {
   transactions = 0;
   /** The revisions of the first and the last transaction. */
   revisions: { readonly first: number; readonly last: number } | null = null;
-  /** The keys that stay away, because their TTL has ended since the preview. */
+  /** The number of keys that are not restored, because their TTL has ended since the preview. */
   expired = 0;
   conflictCount = 0;
-  /** The first ones. */
+  /** The first `namedMax` conflicts. */
   readonly conflicts: Conflict[] = [];
   readonly #cluster: Cluster;
   readonly #changes: Changes;
@@ -55,7 +58,7 @@ export class ChangeWriter {
     this.#isResumed = isResumed;
   }
 
-  /** Whether one transaction takes all changes. It finds the cluster's limits by reads. */
+  /** Whether all changes fit in one transaction. Probes the cluster's limits with read-only transactions. */
   async fitsOneTransaction(): Promise<boolean> {
     const { count } = this.#changes;
     let operations = count <= operationsMax ? count : defaults.operations;
@@ -95,7 +98,7 @@ export class ChangeWriter {
     if (this.#refused !== null) throw this.#refused;
   }
 
-  /** Whether the first change is made and the last is not, as when another run of the same undo is halfway. */
+  /** Whether the first change is applied and the last is not, as when another run of this undo is in progress. */
   async isHalfMade(): Promise<boolean> {
     const { client, call } = this.#cluster;
     const isMade = async (change: Change) => isResultOf(change, await client.get(change.key, call));
@@ -156,8 +159,8 @@ export class ChangeWriter {
   }
 
   /**
-   * Writes a value that leaves no room for a condition in its request. So it checks the key before and after, and if another
-   * write came between, it puts that back. Resolves to false at a conflict.
+   * Writes a value that is too large to share a request with a condition. Checks the key before and after the put. If
+   * another client's write came in between, restores that write. Resolves to false at a conflict.
    */
   async #writeAlone(batch: readonly Change[]): Promise<boolean> {
     const { expired } = this;
@@ -187,7 +190,7 @@ export class ChangeWriter {
     return false;
   }
 
-  /** Takes back the write at `revision`, unless the key has changed again. */
+  /** Reverts the write at `revision`, unless the key has changed again. */
   async #putBack(key: Uint8Array, previous: Entry | null, revision: number): Promise<void> {
     const { client } = this.#cluster;
     const ifUnchanged = () => this.#transaction().if(compare(key, 'modRevision', '=', revision));
@@ -201,7 +204,7 @@ export class ChangeWriter {
         .then(operation.put(key, value, { lease }))
         .commit();
     } catch (error) {
-      // The other value may leave no room for a condition either.
+      // The previous value may also be too large to share a request with a condition.
       if (!hasCode(error, 'request-too-large')) throw error;
       if ((await ifUnchanged().commit()).succeeded) await client.put(key, value, { lease });
     }
@@ -217,7 +220,10 @@ export class ChangeWriter {
       await this.#log.record({ position: last.index + 1, revision });
   }
 
-  /** The changes that an earlier run has made after its last record. Others may have deleted such a key since. */
+  /**
+   * Finds the changes that an earlier run applied after it last recorded its progress. Another client may have deleted
+   * such a key since.
+   */
   async #madeBefore(batch: readonly Change[], revisions: readonly number[]): Promise<Set<Change>> {
     const { client, call } = this.#cluster;
     const made = new Set<Change>();
@@ -235,7 +241,7 @@ export class ChangeWriter {
         if ((await client.get(change.key, { ...call, revision })) !== null) made.add(change);
       }
     } catch (error) {
-      // Nothing tells any more whether such a key was back. To bring it back loses no value.
+      // After a compaction, it is unknown whether the earlier run restored such a key. Restoring it loses no value.
       if (!hasCode(error, 'compacted')) throw error;
     }
     return made;
@@ -261,7 +267,10 @@ export class ChangeWriter {
     });
   }
 
-  /** A key whose TTL the cluster has forgotten gets what is left of it. The undo's own writes can make it compact a lease. */
+  /**
+   * Gives a key its remaining TTL if the cluster has forgotten the TTL's lease. The undo's own writes can cause the
+   * compaction that discards the lease.
+   */
   #withTimeLeft(change: Change): Change[] {
     const ttlSeconds = Math.ceil((change.endsAtMs - wallTimeOf(this.#cluster)) / 1000);
     if (ttlSeconds > 0) return [{ ...change, lease: 0n, ttlSeconds }];
@@ -336,7 +345,7 @@ export class ChangeWriter {
   }
 }
 
-/** Those of these leases that do not exist any more. 0n, which is no lease, is never among them. */
+/** Returns the leases among `ids` that no longer exist. Ignores 0n, which means no lease. */
 async function endedLeases({ client, call }: Cluster, ids: readonly bigint[]): Promise<Set<bigint>> {
   const distinct = [...new Set(ids)].filter((id) => id !== 0n);
   const statuses = await Promise.all(distinct.map((id) => client.leaseStatus(id, call)));

@@ -3,7 +3,7 @@ import type { ChangeList } from './change-list.ts';
 import type { Entry, Pair } from './entries.ts';
 import { isLock, type TargetLeases } from './target-leases.ts';
 
-/** What happens to a key. `skip`: its lease has ended or it is a lock, so it does not come back. */
+/** What the undo does to a key. `skip`: the key is not restored, because its lease has ended or it is a lock. */
 export type Action = 'create' | 'update' | 'delete' | 'skip';
 
 /** A key of the preview. Long values are cut. */
@@ -19,13 +19,13 @@ export type ShownValue = { readonly start: Uint8Array; readonly bytes: number; r
 export type Difference = {
   readonly counts: Record<Action, number>;
   /**
-   * Keys that come back with a lease that still lives; that lose an ended one; that get a new TTL for it; that have a lease
-   * now, and are written.
+   * Counts of written keys. `kept`: restored with the original lease. `dropped`: restored without the ended lease.
+   * `replaced`: given a new TTL instead of the ended lease. `disturbed`: currently attached to a lease.
    */
   readonly leases: { kept: number; dropped: number; replaced: number; disturbed: number };
   /**
-   * Of the keys in `leases.kept`, those that come back with their original expiry. Of the skipped keys, those whose TTL may
-   * have time left. A plan of release 0.3.0 lacks this.
+   * `kept` counts the keys in `leases.kept` that are restored with their original expiry. `unknown` counts the skipped
+   * keys whose TTL may have time left. Absent in a plan of release 0.3.0.
    */
   readonly ttls?: { kept: number; unknown: number };
   /** Of the skipped keys, the locks whose lease still lives. Their owners have released or lost them. */
@@ -42,18 +42,18 @@ export type DifferenceOptions = WriteRules & {
 };
 
 export type WriteRules = {
-  /** The keys of scheduled jobs are put back too, so that finished runs may be repeated. */
+  /** Whether to restore the keys of scheduled jobs too. Finished runs may then be repeated. */
   readonly includesJobs: boolean;
-  /** Keys whose lease has ended come back without one. */
+  /** Whether to restore keys whose lease has ended, without a lease. */
   readonly makePermanent: boolean;
-  /** Unless it is 0, they come back with this time to live. */
+  /** Unless 0, keys whose lease has ended are restored with this TTL. */
   readonly newTtlSeconds: number;
 };
 
 const jobKey = new RegExp(`${jobsPrefix}[^/]+/(?:job|requested|running|runs/[\\d:.T-]{23}Z)$`);
 const jobValue = /^\{(?:\}|"(?:expression|dueAt|state)":)/;
 const shownValueBytes = 256;
-/** The leases of so many keys are looked up at the same time. */
+/** The limits of a group of keys whose leases are looked up concurrently. */
 const group = { keysMax: 128, bytes: 4 * 1024 * 1024 };
 
 /** Adds to `changes` the writes that turn the present into the target state, and describes them. */
@@ -119,7 +119,7 @@ async function* groupsThatDiffer(pairs: AsyncIterable<Pair>): AsyncGenerator<Pai
   for await (const pair of pairs) {
     const { key, past, present } = pair;
     if (past !== null && present !== null && isSame(past, present)) continue;
-    // Copies, because an entry holds on to the whole page that it came with.
+    // Copy the entries, because each one keeps the buffer of its whole page alive.
     differing.push({ key: Buffer.from(key), past: copyOf(past), present: copyOf(present) });
     bytes += key.length + (past?.value.length ?? 0) + (present?.value.length ?? 0);
     if (differing.length < group.keysMax && bytes < group.bytes) continue;
@@ -131,14 +131,14 @@ async function* groupsThatDiffer(pairs: AsyncIterable<Pair>): AsyncGenerator<Pai
 }
 
 /**
- * Whether it is one of the keys of `JobRecords`. Each of them can repeat a run if it goes back: the record of a run by
- * vanishing, a request by returning, and a definition by its earlier `since`.
+ * Whether the entry is a key of `JobRecords`. Undoing such a key can repeat a run: by deleting the record of the run,
+ * by restoring a request, or by restoring a definition with an earlier `since`.
  */
 function isOfJob(entry: Entry | null): boolean {
-  // Their values are JSON objects.
+  // The values of job records are JSON objects.
   if (entry?.value[0] !== 0x7b) return false;
   const start = Buffer.from(entry.key).toString('latin1').search(jobKey);
-  // Any prefix can be a namespace, so below one the value must also begin like a record.
+  // Any prefix can be a namespace. So if the key has a prefix, the value must also begin like a job record.
   return start === 0 || (start > 0 && jobValue.test(Buffer.from(entry.value.subarray(0, 16)).toString()));
 }
 
@@ -148,7 +148,7 @@ function copyOf(entry: Entry | null): Entry | null {
   return { key: Buffer.from(key), value: Buffer.from(value), lease, createRevision, modRevision };
 }
 
-/** Whether an earlier run has brought back a key whose lease has ended. */
+/** Whether an earlier run has already restored a key whose lease has ended. */
 function isBack(past: Entry, present: Entry | null, hasTtl: boolean): boolean {
   if (present === null || Buffer.compare(past.value, present.value) !== 0) return false;
   return hasTtl === (present.lease !== 0n);

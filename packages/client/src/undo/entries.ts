@@ -8,11 +8,11 @@ import { QuorateError } from '../quorate-error.ts';
 /** A key as it was at some revision. */
 export type Entry = Pick<KeyValue, 'key' | 'value' | 'lease' | 'createRevision' | 'modRevision'>;
 
-/** The cluster that is put back. */
+/** The cluster that the undo writes to. */
 export type Cluster = {
   readonly client: QuorateClient;
   readonly call: CallOptions;
-  /** Default: the system's. */
+  /** Default: the system clock. */
   readonly clock?: Pick<Clock, 'dateMs'>;
 };
 
@@ -29,7 +29,7 @@ export type ReadPage = (
 
 const page = { bytes: 2 * 1024 * 1024, keysMax: 5_000 };
 
-/** The cluster's revision, by a read that the user of an undo is allowed. */
+/** Reads the cluster's revision. The read stays within `prefix`, so the undo needs no further permission. */
 export async function revisionOf({ client, call }: Cluster, prefix: Uint8Array): Promise<number> {
   return (await client.rangePage({ prefix }, { ...call, countOnly: true })).revision;
 }
@@ -38,7 +38,9 @@ export function pagesAt({ client, call }: Cluster, revision: number): ReadPage {
   return (range, limit) => client.rangePage(range, { ...call, revision, limit });
 }
 
-/** The entries with a prefix. Only one page is in memory, whose size follows from that of the page before. */
+/**
+ * Yields the entries with a prefix. Only one page is in memory. Each page's limit adapts to the previous page's size.
+ */
 export async function* entriesOf(read: ReadPage, prefix: Uint8Array): AsyncGenerator<Entry, void> {
   let rest = rangeOf(prefix);
   for (let wanted = 8; ; ) {
@@ -60,10 +62,10 @@ export function rangeOf(prefix: Uint8Array): Parameters<ReadPage>[0] {
   return { from: prefix, to };
 }
 
-/** One key, then and now. At least one of the two exists. */
+/** One key in the target state and in the present. At least one of the two entries exists. */
 export type Pair = { readonly key: Uint8Array; readonly past: Entry | null; readonly present: Entry | null };
 
-/** Joins two lists that are in the order of the keys. */
+/** Merge-joins two lists that are sorted by key. */
 export async function* pairsOf(
   pasts: AsyncIterator<Entry, void>,
   presents: AsyncIterator<Entry, void>,

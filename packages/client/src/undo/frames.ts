@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 
-/** What an undo needs of `FileSystem` in `@quorate/storage`, which has the contract. */
+/** The part of `FileSystem` in `@quorate/storage` that an undo needs. The contract is documented there. */
 export interface Disk {
   open(path: string, mode: 'read' | 'write' | 'create'): Promise<DiskFile>;
   list(directory: string): Promise<readonly string[]>;
@@ -17,7 +17,7 @@ export interface DiskFile {
   close(): Promise<void>;
 }
 
-/** A frame has the length of its content, the CRC-32 of it, and the content, which is never empty. */
+/** A frame consists of the content's length, the content's CRC-32, and the content, which is never empty. */
 export const frameHeaderBytes = 8;
 const contentMaxBytes = 256 * 1024 * 1024;
 
@@ -30,7 +30,7 @@ export async function writeFrame(file: DiskFile, position: number, content: Uint
   return position + frame.length;
 }
 
-/** Null if there is no whole frame. */
+/** Resolves to the frame's content, or to null if the frame is missing, incomplete or damaged. */
 export async function readFrame(file: DiskFile, position: number): Promise<Buffer | null> {
   const header = Buffer.alloc(frameHeaderBytes);
   await file.read(header, position);
@@ -41,7 +41,7 @@ export async function readFrame(file: DiskFile, position: number): Promise<Buffe
   return crc32(content) === header.readUInt32LE(4) ? content : null;
 }
 
-/** Reads `count` frames that follow each other. Throws if one is damaged. */
+/** Reads `count` consecutive frames. Throws if one is damaged. */
 export async function* readFrames(file: DiskFile, from: number, count: number): AsyncGenerator<Buffer, void> {
   for (let read = 0, position = from; read < count; read += 1) {
     const content = await readFrame(file, position);

@@ -20,7 +20,7 @@ export type PlanHeader = {
 
 type StoredHeader = PlanHeader & { readonly count: number; readonly blockCount: number };
 
-/** The first `position` changes are dealt with, and the last of them was written at `revision`. */
+/** The first `position` changes have been processed, and the last of them was written at `revision`. */
 export type Progress = { readonly position: number; readonly revision: number };
 
 /** The keys of an undo, and the timeline that its revision belongs to: see `UndoRequest`. */
@@ -32,12 +32,12 @@ const slotBytes = 4096;
 const headerPosition = 2 * slotBytes;
 
 /**
- * The unfinished undos of one cluster. The writes of an undo can make the cluster compact the revision that they come from,
- * so its plan may be the only copy of the values.
+ * The unfinished undos of one cluster. The writes of an undo can make the cluster compact the target revision, so the
+ * plan may be the only copy of the values.
  *
- * A plan is a file `CLUSTER-SCOPE-REVISION.undo` of frames: two slots for the progress, which take turns so that one is always
- * whole, the header in JSON, and the blocks of changes. It is written as `.draft`, flushed and renamed. There is no lock:
- * every write to the cluster is conditional, so two runs of one plan write each key once.
+ * A plan is a file `CLUSTER-SCOPE-REVISION.undo` of frames: two slots for the progress, which are written alternately
+ * so that one is always intact, the header in JSON, and the blocks of changes. It is written as `.draft`, flushed and
+ * renamed. There is no lock: every write to the cluster is conditional, so two runs of one plan write each key once.
  */
 export class UndoJournal {
   readonly #disk: Disk;
@@ -68,7 +68,7 @@ export class UndoJournal {
     }));
   }
 
-  /** Its progress is durable, also if a run was killed before it flushed that. The caller closes it. */
+  /** Opens a plan and flushes it, in case a killed run left its progress unflushed. The caller closes the plan. */
   open(path: string): Promise<KeptPlan> {
     return onDisk(path, async () => {
       const file = await this.#disk.open(path, 'write');
@@ -84,7 +84,7 @@ export class UndoJournal {
     });
   }
 
-  /** The plan is durable on return. The caller closes it. */
+  /** Writes a plan to the journal. The plan is durable on return. The caller closes it. */
   async keep(scope: Scope, header: PlanHeader, changes: ChangeList): Promise<KeptPlan> {
     const stem = this.#stem(scope);
     const [draft, path] = [`${stem}${header.startRevision}.draft`, `${stem}${header.past.revision}.undo`];
@@ -109,7 +109,7 @@ export class UndoJournal {
     return this.open(path);
   }
 
-  /** Removes what runs have left that were killed before their first write. */
+  /** Removes the drafts of runs that were killed before their first write. */
   async removeDrafts(scope: Scope): Promise<void> {
     for (const path of await this.#paths('.draft')) {
       if (path.startsWith(this.#stem(scope))) await this.remove(path);
@@ -142,11 +142,11 @@ export class UndoJournal {
       await this.#makeDirectory(dirname(path));
       await this.#disk.makeDirectory(path);
     }
-    // Also if it exists, because a killed run may have made it.
+    // Flush the parent even if the directory existed, because a killed run may have created it without a flush.
     await this.#syncIfWritable(dirname(path));
   }
 
-  /** No run has changed a directory that is missing, another user's, or read-only. */
+  /** Skips a directory that is missing, another user's, or read-only, because no run can have changed it. */
   async #syncIfWritable(path: string): Promise<void> {
     await this.#disk.syncDirectory(path).catch(expecting('ENOENT', 'ENOTDIR', 'EACCES', 'EROFS', 'EINVAL'));
   }
@@ -156,7 +156,7 @@ export class UndoJournal {
 export class KeptPlan implements AsyncDisposable {
   readonly path: string;
   readonly header: StoredHeader;
-  /** As it was when the file was opened. */
+  /** The progress at the time when the file was opened. */
   readonly progress: Progress;
   readonly #file: DiskFile;
   readonly #blocksPosition: number;

@@ -11,11 +11,11 @@ export type UndoRequest = DifferenceOptions & {
   readonly prefix: Uint8Array;
   /** `text` is the time as the user wrote it. */
   readonly to: { readonly revision: number } | { readonly atMs: number; readonly text?: string };
-  /** Names the cluster or chain whose state is meant. Empty for the cluster's own past. */
+  /** Names the cluster or backup chain that has the target state. Empty for the cluster's own history. */
   readonly origin: string;
 };
 
-/** It may throw to stop the undo. */
+/** The callback may throw to stop the undo. */
 export type OnProgress = (step: 'compared' | 'checked' | 'wrote', keys: number, total: number) => void;
 
 /** What an undo would do. */
@@ -26,10 +26,16 @@ export type Preview = {
 };
 
 const attemptsMax = 4;
-/** For so long, a repeated `10m ago` means the unfinished undo. Later it is more likely about another mistake. */
+/**
+ * Within this time, repeating a relative time such as `10m ago` resumes the unfinished undo. Later, the request is more
+ * likely about another mistake.
+ */
 const repetitionMaxMs = 60 * 60 * 1000;
 
-/** Compares the prefix as it is with what it was. If a compaction interferes, it begins again. The caller closes `changes`. */
+/**
+ * Compares the current keys under the prefix with the target state. Starts again if a compaction interferes. The caller
+ * closes `changes`.
+ */
 export async function makePlan(
   cluster: Cluster,
   journal: UndoJournal,
@@ -74,7 +80,7 @@ async function compare(
   return { past: past.description, presentRevision: revision, difference };
 }
 
-/** The paths of the unfinished plan that a request continues, or else of those that it takes back. */
+/** Finds the path of the unfinished plan that a request resumes, or else the paths of the plans that it reverts. */
 export async function findPlans(
   cluster: Cluster,
   journal: UndoJournal,
@@ -112,7 +118,10 @@ function asksForMore(request: UndoRequest, { header: { rules } }: KeptPlan): boo
   );
 }
 
-/** A cluster that is bootstrapped again has the same id. It does not have the plan's last write, though. */
+/**
+ * Whether the cluster has the plan's last write. A cluster that was bootstrapped again has the same id, but not that
+ * write.
+ */
 async function isOfThisTimeline(cluster: Cluster, prefix: Uint8Array, plan: KeptPlan): Promise<boolean> {
   const { position, revision } = plan.progress;
   if ((await revisionOf(cluster, prefix)) < revision) return false;

@@ -16,7 +16,7 @@ export type LeaseFate =
   | { readonly kind: 'alive' | 'forgotten'; readonly endsAtMs: number }
   | { readonly kind: 'ended' | 'unknown' };
 
-/** Whether it is the key of a lock or an election, which ends with the id of its lease. */
+/** Whether the entry belongs to a lock or an election. Such a key ends with the id of its lease. */
 export function isLock({ key, lease }: Entry): boolean {
   return (
     lease !== 0n &&
@@ -37,7 +37,7 @@ export class TargetLeases {
     this.#target = past;
   }
 
-  /** By id. It asks for all at the same time. */
+  /** Looks up the leases of the entries concurrently. The result is keyed by lease id. */
   async fatesOf(entries: readonly Entry[]): Promise<Map<bigint, LeaseFate>> {
     const leased = new Map(entries.filter(({ lease }) => lease !== 0n).map((entry) => [entry.lease, entry]));
     return new Map(

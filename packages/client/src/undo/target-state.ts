@@ -3,24 +3,24 @@ import { type Cluster, hasCode, type Pair, pagesAt, type ReadPage, rangeOf } fro
 
 export type TargetMoment = {
   readonly revision: number;
-  /** A time at which the revision was the latest. Null if nobody knows one. */
+  /** A time at which the revision was the latest. Null if unknown. */
   readonly atMs: number | null;
-  /** Null if a revision was asked for. */
+  /** The time that the user asked for. Null if the user asked for a revision. */
   readonly askedMs: number | null;
 };
 
 export type TargetDescription = TargetMoment & { readonly source: 'history' | 'backup' };
 
 /**
- * What a backup knows of a lease that the cluster does not have: the end of a TTL by this machine's clock, or that it is no
- * TTL with time left.
+ * What a backup knows of a lease that the cluster does not have. `endsAtMs` is the end of a TTL by this machine's
+ * clock. `ended` means that the lease is not a TTL with time left.
  */
 export type TargetLease = { readonly endsAtMs: number } | 'ended' | 'unknown';
 
 /** The state that an undo goes back to. */
 export type TargetState = {
   readonly description: TargetDescription;
-  /** The number of its keys with the prefix. */
+  /** The number of keys with the prefix in this state. */
   readonly count: number;
   readonly read: ReadPage;
   /** Throws if the pair shows that this is not the cluster's past. */
@@ -29,11 +29,11 @@ export type TargetState = {
 };
 
 export interface TargetStateSource {
-  /** It is called again if the history was compacted meanwhile. */
+  /** Called again if the history was compacted during the comparison. */
   open(): Promise<TargetState>;
 }
 
-/** Null if the revision is compacted. */
+/** Returns a target state that is read from the cluster's history, or null if the revision is compacted. */
 export async function pastInHistory(
   cluster: Cluster,
   prefix: Uint8Array,

@@ -1,12 +1,12 @@
 export type UndoProblem =
   /** A file could not be read or written. The cause says why. */
   | { readonly code: 'scratch' | 'journal'; readonly path: string }
-  /** An unfinished undo of the prefix goes to `revision`, and the request may or may not mean it. */
+  /** An unfinished undo of the prefix targets `revision`, and it is unclear whether the request should resume it. */
   | { readonly code: 'other-time' | 'other-options'; readonly revision: number }
-  /** The cluster takes no write of this size. All other keys were written. */
+  /** The cluster refuses a write of this size. All other keys were written. */
   | { readonly code: 'too-large'; readonly key: Uint8Array; readonly bytes: number };
 
-/** A failure of an undo that is no answer of the cluster. The caller puts `problem` into words. */
+/** A failure of an undo, other than an error from the cluster. The caller turns `problem` into a message. */
 export class UndoError extends Error {
   readonly problem: UndoProblem;
 

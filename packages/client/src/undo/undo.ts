@@ -9,18 +9,18 @@ type Parts = {
   readonly cluster: Cluster;
   readonly journal: UndoJournal;
   readonly request: UndoRequest;
-  /** The paths of the unfinished plans that this undo takes back. */
+  /** The paths of the unfinished plans that this undo reverts. */
   readonly reverted: readonly string[];
 };
 
 const ignore: OnProgress = () => undefined;
 
 /**
- * Puts the keys with a prefix back as they were. Unless one transaction does it, the plan is in the journal from before the
- * first write until after the last. Methods reject with a QuorateError or an UndoError.
+ * Restores the keys with a prefix to an earlier state. Unless the undo fits in one transaction, its plan is in the
+ * journal from before the first write until after the last. Methods reject with a QuorateError or an UndoError.
  */
 export class Undo implements AsyncDisposable {
-  /** Of a resumed undo, `difference` is that of the whole plan. */
+  /** For a resumed undo, `difference` covers the whole plan. */
   readonly preview: Preview;
   readonly isResumed: boolean;
   /** The changes that remain. */
@@ -29,12 +29,15 @@ export class Undo implements AsyncDisposable {
   isAtomic = false;
   /** The plan, while it is in the journal. */
   kept: KeptPlan | null;
-  /** The revision that takes this undo back, with its earlier runs. */
+  /** The revision to go back to in order to revert this undo, including its earlier runs. */
   startRevision: number;
   readonly #parts: Parts;
   readonly #plan: ChangeList | KeptPlan;
 
-  /** Opens the unfinished undo that the request means, and finds its conflicts, or else plans one. It changes nothing. */
+  /**
+   * If the request matches an unfinished undo, opens that undo and finds its conflicts. Otherwise plans a new undo.
+   * Changes nothing.
+   */
   static async prepare(
     cluster: Cluster,
     journal: UndoJournal,
@@ -79,7 +82,7 @@ export class Undo implements AsyncDisposable {
     this.writer = new ChangeWriter(parts.cluster, this.changes, log, this.isResumed);
   }
 
-  /** Resolves to false if it has stopped at a conflict. A resumed undo always skips conflicts. */
+  /** Resolves to false if the undo has stopped at a conflict. A resumed undo always skips conflicts. */
   async write(skipsConflicts: boolean, onProgress = ignore): Promise<boolean> {
     const { cluster, journal, request, reverted } = this.#parts;
     const { writer, preview } = this;
@@ -102,7 +105,8 @@ export class Undo implements AsyncDisposable {
     if (writer.written > 0) return false;
     // Another run of this undo needs the same file.
     if (this.kept !== null && (await writer.isHalfMade())) return false;
-    // Nothing has begun, so the next run should make a new preview, if it still can.
+    // Nothing was written, so let the next run make a new preview. Keep the plan only if the target revision has been
+    // compacted.
     const { past } = preview;
     const isLost = past.source === 'history' && (await pastInHistory(cluster, request.prefix, past)) === null;
     await (isLost ? this.#keep() : this.#discard());

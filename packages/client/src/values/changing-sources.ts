@@ -1,6 +1,9 @@
 /**
- * Counts how often `run` asks for the present time or a random number before its first `await`. A schema hides whether a default is a value
- * or a function, and no number of runs shows that a default such as today's date is generated. The calls get their usual results.
+ * Counts how often `run` reads the current time or a random number before its first `await`. Those reads return their
+ * usual results.
+ *
+ * The count reveals generated defaults. A schema hides whether a default is a value or a function, and a default such
+ * as today's date looks constant however often the schema runs.
  */
 export async function countChangingReads(run: () => Promise<unknown>): Promise<number> {
   const { Date: date } = globalThis;
@@ -20,7 +23,7 @@ export async function countChangingReads(run: () => Promise<unknown>): Promise<n
     },
     get: (target, name): unknown => (name === 'now' ? counted(() => date.now()) : Reflect.get(target, name)),
   });
-  // Where the globals are frozen, these do nothing.
+  // If the globals are frozen, `Reflect.set` does nothing, and does not throw.
   Reflect.set(globalThis, 'Date', watchedDate);
   Reflect.set(Math, 'random', counted(random));
   let running: Promise<unknown>;

@@ -14,13 +14,19 @@ import {
 } from './json-trees.ts';
 import { type Classification, SharedClassifications } from './shared-classifications.ts';
 
-/** An input with defaults, the paths of those, and what the schema makes of it. */
+/** An input with defaults filled in, the paths of those defaults, and the schema's output for that input. */
 type Completed = { readonly input: unknown; readonly paths: readonly Path[]; readonly value: unknown };
 
-/** What to store instead of the given input, or the field whose default cannot be stored. Null if the given input will do. */
+/**
+ * What to store instead of the given input, or the field whose default cannot be stored. Null if the given input can be
+ * stored unchanged.
+ */
 type Completion = Completed | { readonly unstorable: Path } | null;
 
-/** One write: the given JSON, the schema's first run on it, the means to run it again, and whether it returns promises. */
+/**
+ * One write: its input as JSON, the result of the schema's first run on that input, a function that runs the schema
+ * again, and whether the schema is asynchronous.
+ */
 type Write = {
   readonly given: unknown;
   readonly first: Run;
@@ -30,34 +36,46 @@ type Write = {
   readonly isAwaited: () => boolean;
 };
 
-/** A random choice between two values looks constant in this many runs once in a million times. */
+/**
+ * The most trial runs. A random choice between two values looks constant over this many runs once in a million times.
+ */
 const runsMax = 20;
 /**
- * Each run repeats the schema's lookups, and their backend may refuse many requests at once. So the runs follow each other.
- * Only if they have taken this long while another write is waiting, which could time out, do `concurrentMax` of them start together.
+ * Trial runs are sequential, because each repeats the schema's lookups, whose backend may refuse many concurrent
+ * requests. If the runs have taken this long and another write is waiting, that write could time out. From then on,
+ * `concurrentMax` runs start together.
  */
 const serialMaxMs = 1000;
 const concurrentMax = 4;
-/** A default that has been another constant in so many writes is derived from other fields, and is spared those runs. */
+/**
+ * A field that had a new, constant default in this many writes counts as derived from other fields. It gets no more
+ * repeated trial runs.
+ */
 const derivedMin = 8;
 const knownMax = 256;
 const dayMs = 24 * 60 * 60 * 1000;
-/** No schema of an id or a time accepts this. */
+/** A value that no schema for an id or a time accepts. */
 const misfit = [{}];
 
-/** What is known of a schema's defaults: the labels of constant and of generated ones. Finding that out takes many runs. */
+/**
+ * The labels (see `labelOf`) of a schema's constant and generated defaults. They are cached, because classifying a
+ * default takes many runs.
+ */
 type Known = {
   readonly constant: Set<string>;
   readonly generated: Set<string>;
-  /** By depth and name, the writes in which a field has had a new value that was constant. */
+  /**
+   * For each field, by depth and name: the number of writes in which its default was a new value that proved constant.
+   */
   readonly derived: Map<string, number>;
   readonly shared: SharedClassifications;
 };
 const knownOf = new WeakMap<object, Known>();
 
 /**
- * Adds the defaults to an input that a read would generate anew, such as an id or a time. If one of them does not read back as itself,
- * the caller refuses the write. Constant defaults stay out, because programs rely on a later schema to change them.
+ * Adds to an input the defaults that each read would otherwise generate anew, such as an id or a time. If such a
+ * default does not read back unchanged, the caller refuses the write. Constant defaults are not stored, because
+ * programs rely on being able to change them in a later schema.
  */
 export async function completeDefaults(schema: object, own: Write): Promise<Completion> {
   const { given, first } = own;
@@ -95,7 +113,7 @@ export async function completeDefaults(schema: object, own: Write): Promise<Comp
     const before: readonly Path[] = kept?.paths ?? [];
     let more = await readBack(write, [...before, ...group], 'exactly');
     if (more === null && (group.some((path) => named.has(path)) || !(await isUnknown(write, group)))) {
-      // Only a default that is seen to change is a reason to refuse a write.
+      // Refuse a write only for a default that was observed to change.
       const generated = await changingAmong(write, group, known, runMs);
       if (generated.length > 0) {
         more = await readBack(write, [...before, ...generated], 'as JSON');
@@ -111,7 +129,10 @@ export async function completeDefaults(schema: object, own: Write): Promise<Comp
   return kept;
 }
 
-/** Those for which the schema asks for the time or a random number, or which differ between runs. */
+/**
+ * Returns the paths whose defaults are generated: the schema reads the time or a random number for them, or they differ
+ * between runs.
+ */
 async function generatedAmong(
   write: Write,
   paths: readonly Path[],
@@ -146,7 +167,10 @@ async function generatedAmong(
   return paths.filter((path) => !constant.has(path));
 }
 
-/** Finds the generated defaults among those that were the same in two runs. `reads` is the count for the given input. */
+/**
+ * Finds the generated defaults among those that were equal in two runs. `reads` is how often the schema reads the time
+ * or a random number for the given input.
+ */
 async function classify(
   write: Write,
   steady: readonly Path[],
@@ -154,14 +178,15 @@ async function classify(
   reads: number,
 ): Promise<Classification> {
   const constant = new Set(steady);
-  // Each key of a record is another name, so they are tried together first.
+  // Test all paths together first. Each key of a record is a separate name, so testing name by name takes many runs.
   if (await readsChangingSource(write, steady, reads)) {
     const groups = steady.length <= runsMax ? steady.map((path) => [path]) : byName(steady);
     for (const group of groups)
       if (await readsChangingSource(write, group, reads)) for (const path of group) constant.delete(path);
   }
   const untried = [...constant].filter((path) => !isDerived(known, path));
-  // Only a schema that awaits can have read the clock unseen. The others need not wait for it.
+  // Only an asynchronous schema can have read the clock without being counted, so only such a schema waits for the
+  // clock to advance.
   const { generated, isConclusive } = await varying(write, untried, write.isAsync);
   for (const path of generated) constant.delete(path);
   for (const name of new Set([...constant].map(nameOf))) {
@@ -175,7 +200,10 @@ function isDerived(known: Known, path: Path): boolean {
   return (known.derived.get(nameOf(path)) ?? 0) >= derivedMin;
 }
 
-/** Whether the schema asks for the time or a random number more often if these fields are missing. `reads` is the count without them. */
+/**
+ * Whether the schema reads the time or a random number less often once these fields are filled in. `reads` is the count
+ * while they are missing.
+ */
 async function readsChangingSource(write: Write, paths: readonly Path[], reads: number): Promise<boolean> {
   return reads > 0 && reads > (await countReads(write, completed(write, paths)));
 }
@@ -184,7 +212,7 @@ async function countReads({ trial }: Write, input: unknown): Promise<number> {
   return countChangingReads(() => trial(input));
 }
 
-/** Those that differ between runs, or would if a test had not stopped the clock. */
+/** Returns the paths whose defaults differ between runs, or would differ if a test had not frozen the clock. */
 async function changingAmong(
   write: Write,
   group: readonly Path[],
@@ -205,8 +233,9 @@ async function changingAmong(
 }
 
 /**
- * A time that a program has computed at its start, as in `default(new Date())`, is the same in every run, but not in another process.
- * Takes ISO 8601, and seconds or milliseconds since 1970, from two days ago to 400 days ahead.
+ * Whether the tree contains a time from two days ago to 400 days ahead, in ISO 8601 or as seconds or milliseconds since
+ * 1970. A time that the program computed at startup, as in `default(new Date())`, is the same in every run, but differs
+ * in another process.
  */
 function hasRecentTime(tree: unknown): boolean {
   if (isBranch(tree)) return Object.values(tree).some(hasRecentTime);
@@ -239,12 +268,15 @@ function byName(paths: readonly Path[]): Path[][] {
   return [...groups.values()];
 }
 
-/** Empty for an item of an array. */
+/** The last name in a path, or the empty string if the path ends in an array index. */
 function lastName(path: Path): string {
   return (path.at(-1) as string).replace(/^\d+$/, '');
 }
 
-/** The fields that the schema looks up in its input. Each is offered by a getter that a loop over the keys does not see. */
+/**
+ * Returns the paths that the schema looks up by name in its input. Each missing field gets a getter that records the
+ * access. The getter is not enumerable, so a loop over the keys does not trigger it.
+ */
 async function askedByName({ given, first, trial }: Write, paths: readonly Path[]): Promise<Set<Path>> {
   const asked = new Set(paths.filter((path) => fieldAt(given, path) === null));
   const missing = paths.filter((path) => !asked.has(path) && isRecord(fieldAt(given, path.slice(0, -1))));
@@ -260,13 +292,15 @@ async function askedByName({ given, first, trial }: Write, paths: readonly Path[
   return asked;
 }
 
-/** Whether the schema gives these fields the same values, whatever the input has in their place. */
+/** Whether the schema computes these fields: it gives them the same values, whatever the input has for them. */
 async function isComputed({ given, first, trial }: Write, paths: readonly Path[]): Promise<boolean> {
   const { output } = await trial(withFields(given, paths, () => misfit));
   return paths.every((path) => agreeAt(first.output, output, path));
 }
 
-/** Whether the schema refuses the very names, as a strict object does with the fields that its transform adds. */
+/**
+ * Whether the schema refuses these field names, as a strict object schema refuses the fields that its transform adds.
+ */
 async function isUnknown({ given, trial }: Write, paths: readonly Path[]): Promise<boolean> {
   const { output } = await trial(given, (copy) => {
     for (const path of paths) defineAt(copy, path, { value: undefined, enumerable: true, writable: true });
@@ -274,7 +308,7 @@ async function isUnknown({ given, trial }: Write, paths: readonly Path[]): Promi
   return output === undefined;
 }
 
-/** Whether a transform sets these fields anew although the input has them. They are no defaults then. */
+/** Whether a transform overwrites these fields even if the input has them. Such fields are not defaults. */
 async function isOverwritten(write: Write, paths: readonly Path[]): Promise<boolean> {
   const given = completed(write, paths);
   const [first, without] = [await write.trial(given), await write.trial(write.given)];
@@ -284,15 +318,18 @@ async function isOverwritten(write: Write, paths: readonly Path[]): Promise<bool
   return (await varying({ ...write, given, first }, paths)).generated.length > 0;
 }
 
-/** Whether the array with this item has become longer, because a transform has appended another item behind the stored one. */
+/**
+ * Whether the array that holds the item at `path` has grown, because a transform appended an item after the stored one.
+ */
 function hasGrown(before: unknown, after: unknown, path: Path): boolean {
   const [one, other] = [before, after].map((tree) => fieldAt(tree, path.slice(0, -1)));
   return Array.isArray(one) && Array.isArray(other) && other.length > one.length;
 }
 
 /**
- * Tries to store some defaults. Null if they do not read back as themselves, or change another field. `as JSON` allows a `Date` to
- * come back as a string, and defaults to change places in an array that the schema sorts.
+ * Fills in the defaults at `paths`, and runs the schema on the result. Returns null if those defaults do not read back
+ * unchanged, or if they change another field. `as JSON` allows a `Date` to come back as a string, and defaults to swap
+ * positions in an array that the schema sorts.
  */
 async function readBack(
   write: Write,
@@ -324,14 +361,18 @@ async function readBack(
     : null;
 }
 
-/** The depth, name and value of a field, which are the same in any item of an array or a record. */
+/**
+ * Identifies a field by its depth, name and value, so that equal fields in different items of an array or record share
+ * a label.
+ */
 function labelOf(tree: unknown, path: Path): string {
   return JSON.stringify([path.length, path.at(-1), fieldAt(tree, path)]);
 }
 
 /**
- * The fields that are seen to differ from the first run, when the schema runs on the same input again. With `later`, the last run is
- * a millisecond later. The runs follow each other, unless a slow schema delays another write: see `serialMaxMs`.
+ * Runs the schema again on the same input, and returns the fields that differ from the first run. With `later`, the
+ * clock must have advanced by a millisecond before the last run. The runs are sequential, unless a slow schema delays
+ * another write: see `serialMaxMs`.
  */
 async function varying(
   { given, first, trial, isAsync, isAwaited }: Write,
@@ -339,12 +380,12 @@ async function varying(
   later = true,
 ): Promise<Classification> {
   const found = new Set<Path>();
-  // A schema's defaults read this clock, and not the client's.
+  // Use `Date.now` instead of the client's clock, because a schema's defaults read `Date`.
   const startedAtMs = paths.length === 0 ? 0 : Date.now();
   let [runs, isConclusive] = [0, true];
   const run = async (): Promise<void> => {
     runs += 1;
-    // A timer would not do, because a test may have stopped the timers.
+    // Block instead of setting a timer, because a test may have replaced the timers with fakes.
     if (later && runs === runsMax && Date.now() === startedAtMs)
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
     const { output } = await trial(given);

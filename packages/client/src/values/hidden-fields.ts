@@ -9,20 +9,30 @@ import { tagOf } from '@quorate/protocol/internal/realms';
 import { childOf, isBranch, type Path } from './json-trees.ts';
 import { classOf } from './stored-output.ts';
 
-/** A field that the JSON lacks, or has with another value. `owner` is the class of the object that has the field. */
+/**
+ * A field that the JSON omits, or has with a different value. `owner` is the class of the object that has the field.
+ */
 export type HiddenField = { readonly path: Path; readonly owner: string; readonly value: unknown };
 
-/** What a view that stores the output looks for while it serializes a value. */
+/** Collects hidden fields and handles invalid Dates while a view with `store: 'output'` serializes a value. */
 export type Search = {
   readonly hidden: HiddenField[];
-  /** Returns what to write for an invalid Date, or throws. Its JSON is `null`, which a schema may accept, or turn into 1970. */
+  /**
+   * Returns the text to write for an invalid Date, or throws. The JSON of such a Date is `null`, which a schema may
+   * accept or turn into 1970.
+   */
   readonly replaceInvalidDate: (name: string) => string;
 };
 
-/** The JSON of a date or a decimal. Libraries keep caches and the parsed text in the fields of such an object. */
+/**
+ * Matches the JSON of a date or a decimal. Such objects are not searched, because libraries keep caches and the parsed
+ * text in their fields.
+ */
 const dateOrDecimal = /^(\d{4}-\d\d-\d\d(T.*)?|[+-]?\d+(\.\d+)?(e[+-]?\d+)?)$/i;
 
-/** A hidden field may lead to any object of the program. A comparison takes the objects beyond this number to be equal. */
+/**
+ * Limits a comparison, because a hidden field may refer to any object of the program. Further objects count as equal.
+ */
 const comparedObjectsMax = 1_000;
 
 /** The fields that this process has warned of, as `Class.field`. */
@@ -33,7 +43,10 @@ export function isInvalidDate(value: unknown): boolean {
   return isDate(value) && Number.isNaN(value.getTime());
 }
 
-/** Adds the fields of `value` that its parsed JSON lacks or changes to `search`. Replaces each `null` that was an invalid Date. */
+/**
+ * Adds to `search.hidden` each field of `value` that `json`, its parsed JSON, omits or changes. In `json`, replaces
+ * each `null` that stands for an invalid Date.
+ */
 export function findHiddenFields(value: unknown, json: unknown, search: Search, path: Path = []): void {
   if (!isBranch(value) || ArrayBuffer.isView(value)) return;
   if (!isBranch(json) && dateOrDecimal.test(String(json)) && 'toJSON' in value) return;
@@ -52,7 +65,10 @@ export function findHiddenFields(value: unknown, json: unknown, search: Search, 
   }
 }
 
-/** Warns of the hidden fields that `readBack` lacks or has changed, once for each. It never shows a value, which may be a secret. */
+/**
+ * Warns once for each hidden field that is missing or different in `readBack`. The warning never shows a value, which
+ * may be a secret.
+ */
 export function warnOfLostFields(key: string, hidden: readonly HiddenField[], readBack: unknown): void {
   const lost: string[] = [];
   for (const { path, owner, value } of hidden) {
@@ -72,7 +88,9 @@ export function warnOfLostFields(key: string, hidden: readonly HiddenField[], re
   );
 }
 
-/** The enumerable fields that hold data. It runs no getter, because `toJSON` may have avoided one that throws. */
+/**
+ * Returns the enumerable data fields. Getters are not called, because `toJSON` may have skipped a getter that throws.
+ */
 function fieldsOf(object: object): (readonly [string, unknown])[] {
   return Object.keys(object)
     .map((name) => [name, dataOf(object, name)] as const)
@@ -83,17 +101,23 @@ function dataOf(object: unknown, name: string): unknown {
   return isBranch(object) ? Object.getOwnPropertyDescriptor(object, name)?.value : undefined;
 }
 
-/** A field such as `_name` is usually written as `name`. */
+/** The name of a field in the JSON. A field such as `_name` is usually written as `name`. */
 function writtenName(json: object, name: string): string {
   return Object.hasOwn(json, name) ? name : name.replace(/^_+/, '');
 }
 
-/** Whether an object that is written as this text has kept the field. Bytes may have any encoding. */
+/**
+ * Whether `text`, the JSON of an object, contains the object's field. Bytes always count as contained, because they may
+ * have any encoding.
+ */
 function isPartOf(text: string, field: unknown): boolean {
   return isBranch(field) ? ArrayBuffer.isView(field) : text.includes(String(field));
 }
 
-/** Whether to compare the fields of an object with its JSON. The search follows only the JSON, so it ends even in a cycle. */
+/**
+ * Whether to compare the fields of an object with its JSON. The search descends only as deep as the JSON, so it
+ * terminates even if the object has a cycle.
+ */
 function isSearchable(object: object, json: unknown): boolean {
   if (isBranch(json)) return true;
   return json !== undefined && json !== null && !isDate(object) && tagOf(object) !== 'URL';
@@ -107,7 +131,7 @@ function isWrittenAs(field: unknown, json: unknown): boolean {
   return (typeof json === 'string' || typeof json === 'number') && String(field) === String(json);
 }
 
-/** Compares data that need not fit into JSON. `seen` ends cycles. */
+/** Deeply compares two values, which need not be representable as JSON. `seen` stops the recursion at a cycle. */
 function isSame(one: unknown, other: unknown, seen: Set<object>): boolean {
   if (one === other || Object.is(one, other)) return true;
   if (!isBranch(one) || !isBranch(other) || tagOf(one) !== tagOf(other)) return false;

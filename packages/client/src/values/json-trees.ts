@@ -5,13 +5,19 @@ import { tagOf } from '@quorate/protocol/internal/realms';
 /** The names and indexes that lead to a field. */
 export type Path = readonly string[];
 
-/** What a schema has made of an input: `value` itself, and its JSON as `output`. Both are undefined if the input is not valid. */
+/**
+ * The result of running a schema: its `value`, and that value as parsed JSON in `output`. Both are undefined if the
+ * input is invalid.
+ */
 export type Run = { readonly value: unknown; readonly output: unknown };
 
 /** Runs a schema on a copy of the input, which `edit` may change first. */
 export type Trial = (input: unknown, edit?: (copy: unknown) => void) => Promise<Run>;
 
-/** A schema's output as JSON, for comparisons. An output may be anything: one without JSON, such as a cycle, counts as null. */
+/**
+ * A schema's output as JSON text, for comparisons. An output that cannot be serialized, such as a cyclic one, gives
+ * `null`.
+ */
 export function outputText(output: unknown): string {
   try {
     return JSON.stringify(output, comparable) ?? 'null';
@@ -53,7 +59,7 @@ export function differences(one: unknown, other: unknown, path: Path = []): Path
   return [...names].flatMap((name) => differences(childOf(one, name), childOf(other, name), [...path, name]));
 }
 
-/** A copy in which some fields are set. Their parents must exist. */
+/** Copies a tree, and sets the fields at `paths` in the copy. Their parents must exist. */
 export function withFields(tree: unknown, paths: readonly Path[], valueAt: (path: Path) => unknown): unknown {
   const copy: unknown = JSON.parse(JSON.stringify(tree));
   for (const path of paths) defineAt(copy, path, { value: valueAt(path), enumerable: true });

@@ -8,9 +8,9 @@ export function checkText(what: string, text: string): string {
   throw new QuorateError('invalid-argument', `${what} must be a string, got ${describeType(text)}`);
 }
 
-/** The opposite of `nameAfter`. */
+/** Builds the full key from a prefix and a name. The inverse of `nameAfter`. */
 export function keyAfter(prefix: string, name: string): Uint8Array {
-  // With the flag `u`, half of a pair of surrogates does not match.
+  // With the flag `u`, the pattern matches only lone surrogates, and not the second half of a surrogate pair.
   const parts = name.split(/([\udc80-\udcff])/u);
   const bytes = parts.map((part, index) =>
     index % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - 0xdc00),

@@ -1,13 +1,16 @@
 import type { QuorateError } from '../quorate-error.ts';
 
-/** The new state of one key. `value` is undefined if it has none. With `error`, it is the last good one. */
+/**
+ * The new state of one key. `value` is undefined if the key has no value. If `error` is set, `value` is the last valid
+ * value.
+ */
 export type Change<Value> = {
   readonly key: string;
   readonly value: Value | undefined;
   readonly error: QuorateError | null;
 };
 
-/** What has happened at once: the changes of a revision, or the beginning or the end of an outage. */
+/** One atomic change of a mirror: the changes of a revision, or the start or end of an outage. */
 export type Step<Value> = {
   readonly revision: number;
   readonly changes: readonly Change<Value>[];

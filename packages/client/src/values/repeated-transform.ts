@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { agreeAt, childOf, differences, fieldAt, isRecord, type Path, type Trial } from './json-trees.ts';
 
-/** A value, or one of its fields, at each stage of a read and the write that follows it. All are JSON. */
+/** A value, or one of its fields, at each stage of a read and the write that follows it. Each stage is parsed JSON. */
 type Stages = {
   readonly stored: unknown;
   /** The schema's output for `stored`, which the program got. */
@@ -14,10 +14,15 @@ type Stages = {
   readonly next: unknown;
 };
 
-/** The very objects that the program writes, and that it got from the read. */
+/**
+ * The original objects, for comparisons by identity: `input` is what the program writes, and `output` is what it read.
+ */
 type Objects = { readonly input: unknown; readonly output: unknown };
 
-/** A field that the schema would transform again. `isNewInput` if the program probably means it as input, so that the write goes on. */
+/**
+ * A field that the schema would transform a second time. `isNewInput` is true if the program probably means the field
+ * as new input. The write then proceeds.
+ */
 type RepeatedTransform = { readonly path: Path; readonly isNewInput: boolean };
 
 /** The names of the fields that this process has warned of. */
@@ -27,10 +32,11 @@ const warnedNamesMax = 16;
 /**
  * Finds a field that the program writes back as it was read, and that changes because the schema transforms it again.
  *
- * Such a field may also change because the schema computes it from other fields or from the time. So it counts only if its stored
- * form gives another result, and if the result is repeatable.
+ * Such a field may also change because the schema computes it from other fields or from the time. So a field is
+ * reported only if writing its stored form would give a different result, and if the change is repeatable.
  *
- * The caller refuses the write. To store the old form instead would silently lose a new input that happens to equal the old output.
+ * The caller refuses the write. Storing the field's old form instead would silently lose a new input that happens to
+ * equal the old output.
  */
 export async function findRepeatedTransform(
   stages: Stages,
@@ -53,7 +59,10 @@ export async function findRepeatedTransform(
   return { path: field ?? repeated[0], isNewInput: field !== undefined };
 }
 
-/** Warns that a field counts as new input, once for each name of a field. An unchanged copy of the output looks the same. */
+/**
+ * Warns, once per field name, that a field is treated as new input. The program may instead have copied the field from
+ * the output by mistake: the two cases look the same.
+ */
 export function warnOfNewInput(key: string, path: Path): void {
   const name = path.findLast((step) => !/^\d+$/.test(step)) ?? '';
   if (warnedNames.has(name) || warnedNames.size >= warnedNamesMax) return;
@@ -66,8 +75,10 @@ export function warnOfNewInput(key: string, path: Path): void {
 }
 
 /**
- * The field that must be new input, or the write would be pointless: it is the only such field, every other one is as it was
- * read or stored, and the program has built the objects around it. Of two such fields, one may well be untouched.
+ * Returns the field that must be new input, because the write would otherwise be pointless. There are three conditions:
+ * - It is the only field that would be transformed again. If there are two, one of them may be untouched.
+ * - Every other field is as it was read or stored.
+ * - The objects that contain the field are new, and not the ones that the read returned.
  */
 function newInputAmong(
   { stored, read, given, next }: Stages,
@@ -85,7 +96,10 @@ function newInputAmong(
   return isOnlyChange && !parents.some(isHandedBack) ? field : undefined;
 }
 
-/** Returns `given` with the stored form of each field that is untouched but would change. Adds their paths to `found`. */
+/**
+ * Returns a copy of `given` in which each untouched field that the schema would change has its stored form. Adds the
+ * paths of those fields to `found`.
+ */
 function restore(stages: Stages, path: Path, found: Path[]): unknown {
   const { stored, read, reread, given, next } = stages;
   if (read === undefined || [stored, reread, next].some((other) => isDeepStrictEqual(read, other)))
@@ -103,7 +117,7 @@ function restore(stages: Stages, path: Path, found: Path[]): unknown {
     );
   };
   if (isRecord(read) && isRecord(given)) {
-    // The program has not seen the stored name of a field that the schema renames.
+    // If the schema renames a field, the program never saw the stored name, so restore that field too.
     const unseen = Object.entries(isRecord(stored) ? stored : {}).filter(
       ([name]) => !Object.hasOwn(read, name),
     );
@@ -127,8 +141,9 @@ function textsOf(items: readonly unknown[]): string[] {
 }
 
 /**
- * The index at which each given item was read, because it may have moved. An item that was not read keeps its own index. Null if
- * the item has its stored form already. Also null if the program gives the stored form of the origin too, so that this item is new.
+ * For each given item, returns the index at which it was read, because the program may have moved it. An item that was
+ * not read keeps its own index. The index is null if the item is already in its stored form. It is also null if the
+ * program gives the stored form of the item's origin too, because the item is then new.
  */
 function originsOf(
   stored: readonly string[],

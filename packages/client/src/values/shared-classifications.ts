@@ -1,7 +1,10 @@
 import { clearTimeout, setTimeout } from 'node:timers';
 import type { Path } from './json-trees.ts';
 
-/** The defaults that were found to be generated. If a trial run has failed, the others are not known to be constant. */
+/**
+ * The defaults that were found to be generated. `isConclusive` is false if a trial run failed: the remaining defaults
+ * are then not known to be constant.
+ */
 export type Classification = { readonly generated: readonly Path[]; readonly isConclusive: boolean };
 
 /** The defaults that one write needs to have classified. */
@@ -9,7 +12,10 @@ export type ClassificationRequest = {
   readonly paths: readonly Path[];
   /** Defaults with the same key share one result. */
   keyOf(path: Path): string;
-  /** Defaults of a group have different keys, but the first results may spare the rest their trial runs. */
+  /**
+   * The defaults of a group have different keys, but the group's first results may make trial runs needless for the
+   * rest.
+   */
   groupOf?(path: Path): string | undefined;
   /** Runs the schema on this write's input. */
   classify(paths: readonly Path[]): Promise<Classification>;
@@ -23,15 +29,16 @@ type Result = Promise<boolean | undefined>;
 const resultsMax = 256;
 /** After this many waits, a write classifies its defaults itself. */
 const waitsMax = 2;
-/** A wait lasts this long at most, plus the time of `waitRunsMax` runs of the schema. */
+/** The longest wait is this base plus the duration of `waitRunsMax` runs of the schema. */
 const waitBaseMs = 1000;
 const waitRunsMax = 4;
 
 /**
  * Lets the concurrent writes of one schema share the trial runs that tell a generated default from a constant one.
  *
- * Those runs use one write's input, for which a lookup may fail or hang. So a write takes only conclusive results from another
- * write, and waits for a limited time. The first write that gives up runs the trials for the remaining ones.
+ * Those runs use one write's input, for which a lookup may fail or hang. So a write accepts only conclusive results
+ * from another write, and waits with a timeout. The first write that times out runs the trials itself, and the other
+ * waiting writes share its results.
  */
 export class SharedClassifications {
   readonly #results = new Map<string, Result>();
@@ -65,11 +72,11 @@ export class SharedClassifications {
       if (shared.length === 0 && ahead.length === 0) break;
       const timeoutMs = waitBaseMs + waitRunsMax * request.runMs;
       this.#waitingWrites += 1;
-      // Neither a result nor the end of a classification rejects.
+      // None of these promises can reject.
       await waitAtMost(timeoutMs, Promise.all([...shared.map(({ result }) => result), ...ahead]));
       this.#waitingWrites -= 1;
       for (const { path, key, result } of shared) {
-        // A result that has settled wins the race.
+        // Poll the result without waiting: if it has settled, it wins the race.
         const isGenerated = await Promise.race([result, Promise.resolve(undefined)]);
         if (isGenerated !== undefined) open.delete(path);
         else if (this.#results.get(key) === result) this.#results.delete(key);
@@ -80,7 +87,7 @@ export class SharedClassifications {
     return request.paths.filter((path) => generated.has(path));
   }
 
-  /** The running classifications of each full group among those of the paths. */
+  /** The running classifications to wait for: those of each group of `paths` that has reached `groupMax`. */
   #aheadOf(paths: readonly Path[], request: ClassificationRequest): Promise<unknown>[] {
     return [...new Set(paths.map((path) => request.groupOf?.(path)))].flatMap((group) => {
       const members = group === undefined ? [] : [...this.#running].filter(({ groups }) => groups.has(group));

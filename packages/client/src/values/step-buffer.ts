@@ -4,9 +4,9 @@ import type { Step } from './mirror.ts';
 /** The most memory for the steps that one loop has not taken yet. */
 const backlogMaxBytes = 4 * 1024 * 1024;
 
-/** The steps that wait for one loop over a live value. */
+/** Queues the steps that one `for await` loop over a live value has not consumed yet. */
 export class StepBuffer<Value> implements MirrorListener<Value> {
-  /** True at first, and after steps were dropped. The loop then goes straight to the present state. */
+  /** True at first, and after steps were dropped. The loop then skips to the mirror's current state. */
   mustCatchUp = true;
   #steps: { readonly step: Step<Value>; readonly bytes: number }[] = [];
   #bytes = 0;
@@ -34,7 +34,7 @@ export class StepBuffer<Value> implements MirrorListener<Value> {
     return first?.step ?? null;
   }
 
-  /** Takes all steps as one, which has the last change of each key. */
+  /** Removes all steps, and merges them into one step that has the last change of each key. */
   takeAll(): Step<Value> | null {
     const steps = this.#steps.splice(0).map(({ step }) => step);
     this.#bytes = 0;
@@ -44,7 +44,7 @@ export class StepBuffer<Value> implements MirrorListener<Value> {
     return { ...last, changes: [...byKey.values()] };
   }
 
-  /** Resolves at the next step, or at the end. */
+  /** Resolves when the next step arrives, or when the mirror ends. */
   async news(): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#wake = resolve;

@@ -6,17 +6,22 @@ import { defer } from '../clock.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { LocalQueues, type QueueEntry, queueNameOf } from '../transact/local-queues.ts';
 
-/** The updates of one key that have not ended. */
+/** The pending updates of one key. */
 type Updates = {
   readonly reservations: Set<Reservation>;
-  /** Whether a function has waited for something. No update reserves the key then, or it would block those before it. */
+  /**
+   * Whether an update's function has awaited I/O or a timer. From then on, no update reserves the key: the function may
+   * be awaiting a write that a reservation would block.
+   */
   isStalled: boolean;
 };
 
-/** All views of a client and of its namespaces share them, because they may share keys. */
+/**
+ * The pending updates of each root client. All its views and namespaces share them, because they may use the same keys.
+ */
 const updatesOf = new WeakMap<Caller, Map<string, Updates>>();
 
-/** Keeps the updates of a key in the order of their calls, among themselves and among the client's other writes. */
+/** Runs the updates of a key in call order, relative to each other and to the client's other writes. */
 export class UpdateQueues {
   readonly #caller: Caller;
   readonly #updates: Map<string, Updates>;
@@ -39,12 +44,13 @@ export class UpdateQueues {
     updates.reservations.add(reservation);
     const queues = LocalQueues.of(this.#caller);
     const entry = queues.enter([name], true);
-    // The commit of an earlier transaction would wait for the reservation.
+    // Release the reservation if it could block a stalled update's function or the commit of an earlier transaction.
     if (updates.isStalled || entry.followsTransaction) reservation[Symbol.dispose]();
     let isFinished = false;
     try {
       const isReached = entry.behind === 0 || (await queues.reach(this.#caller, entry, options, key));
-      // A transaction may be waiting for other keys, so its delay says nothing about the cluster.
+      // Do not time out behind a transaction. It may be waiting for other keys, so its delay does not indicate an
+      // outage.
       if (!isReached && !entry.followsTransaction) throw this.#late(key, options);
       await reservation.reached(options);
       const result = await update(reservation, entry);
@@ -58,8 +64,9 @@ export class UpdateQueues {
   }
 
   /**
-   * Awaits what the function of the running update has returned. If that outlasts this iteration of the event loop, it may be
-   * waiting for a write to its own key, so the updates of the key let other writes pass.
+   * Awaits the result of the running update's function. If the result is still pending after this iteration of the
+   * event loop, the function may be waiting for a write to its own key. To avoid a deadlock, all updates of the key
+   * then release their reservations.
    */
   async awaitChange<Value>(key: string, changed: Value | Promise<Value>): Promise<Value> {
     const updates = this.#updates.get(queueNameOf(this.#caller, toBytes(key))) as Updates;
@@ -76,7 +83,7 @@ export class UpdateQueues {
     }
   }
 
-  /** Whether more than one update of the key has begun and not ended. */
+  /** Whether more than one update of the key is pending. */
   hasSeveral(key: string): boolean {
     return (this.#updates.get(queueNameOf(this.#caller, toBytes(key)))?.reservations.size ?? 0) > 1;
   }

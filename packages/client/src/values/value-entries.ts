@@ -30,7 +30,9 @@ export async function* decodeEntries<Input, Output>(
   }
 }
 
-/** Counts the entries that `decodeEntries` would not skip as locks. It decodes only those that may be a lock. */
+/**
+ * Counts the entries, except the lock keys that `decodeEntries` would skip. Decodes only entries that may be lock keys.
+ */
 export async function countValues<Input, Output>(
   entries: AsyncIterable<KeyValue>,
   prefix: string,

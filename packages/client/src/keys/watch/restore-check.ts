@@ -5,10 +5,12 @@ import type { ClusterRevision, Watcher } from './watcher.ts';
 
 /**
  * Finds the watchers of a stream whose revisions belong to another timeline, because the cluster was restored from a
- * backup or bootstrapped anew. Such a watcher would wait for a revision that means something else now, and miss all before it.
+ * backup or bootstrapped anew. Such a watcher would wait for a revision that now means something else, and miss all
+ * changes before that revision.
  *
- * Another cluster id proves that, and so does another generation of `ClusterGuard`. Servers without history ids may only show
- * a lower revision. That is no proof, because the member may lag behind: a linearizable read decides, one for many watchers.
+ * A different cluster id or `ClusterGuard` generation proves a new timeline. On a server without history ids, the only
+ * sign may be a lower revision. That is no proof, because the member may be lagging. A linearizable read then decides,
+ * and one read serves many watchers.
  */
 export class RestoreCheck {
   readonly #caller: Caller;
@@ -16,7 +18,7 @@ export class RestoreCheck {
   readonly #signal: AbortSignal;
   /** The watchers of another timeline. They get no events. */
   readonly #foreign = new Set<Watcher>();
-  /** The watchers that wait for a read. */
+  /** The watchers that may be of another timeline, and wait for the read that decides. */
   readonly #suspects = new Set<Watcher>();
   #isReading = false;
 
@@ -27,7 +29,7 @@ export class RestoreCheck {
     this.#signal = signal;
   }
 
-  /** A member of this cluster has created the watcher at this revision. */
+  /** Called when a member has created the watcher. `now` is that member's cluster and revision. */
   created(watcher: Watcher, now: ClusterRevision): void {
     const { seen } = watcher;
     const isOtherTimeline = seen.clusterId !== now.clusterId || seen.generation !== now.generation;
@@ -45,7 +47,7 @@ export class RestoreCheck {
     if (!this.#isReading) void this.#readAll();
   }
 
-  /** Whether the watcher may get a response with this revision. Otherwise it has failed. */
+  /** Whether the watcher may receive a response with this revision. Fails a watcher of another timeline. */
   admits(watcher: Watcher, revision: number): boolean {
     if (this.#foreign.has(watcher)) {
       this.#fail(watcher);
@@ -74,15 +76,15 @@ export class RestoreCheck {
     this.#isReading = false;
   }
 
-  /** Decides about some suspects. Resolves to false if the read must be retried. */
+  /** Makes one linearizable read, which decides about some or all suspects. Resolves to false if it must be retried. */
   async #read(): Promise<boolean> {
     const foreign = [...this.#suspects].filter((watcher) => this.#foreign.has(watcher));
     const watchers = foreign.length > 0 ? foreign : [...this.#suspects];
-    // What they see while the read is under way may be newer than its answer.
+    // Record the watchers' revisions first: what they see during the read may be newer than the read's answer.
     const seen = new Map(watchers.map((watcher) => [watcher, watcher.seen.revision]));
     const latest = watchers.reduce((best, watcher) => (watcher.next > best.next ? watcher : best));
     const revision = foreign.length > 0 ? latest.next : 0;
-    // The user may read this key, because it may watch it.
+    // Read a watched key, because a user who may watch a key may also read it.
     const request = RangeRequest.create({ key: latest.request.key, revision, countOnly: true });
     let current = 0;
     try {
@@ -110,7 +112,10 @@ export class RestoreCheck {
   }
 }
 
-/** Whether a watch has ended because it cannot deliver all changes. Its user reads the keys again, and watches anew. */
+/**
+ * Whether a watch has ended because it cannot deliver all changes. The caller should read the keys again, and start a
+ * new watch.
+ */
 export function hasMissedChanges(error: unknown): boolean {
   return error instanceof QuorateError && (error.code === 'compacted' || error.code === 'cluster-restored');
 }

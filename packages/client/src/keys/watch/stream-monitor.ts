@@ -2,19 +2,28 @@ import type { EndpointSet } from '../../endpoints/endpoint-set.ts';
 import type { Clock } from '../../clock.ts';
 import type { WatchStream } from './watch-stream.ts';
 
-/** Silence is counted in ticks, so that a pause of this process blames no member. */
+/** Silence is counted in timer ticks, so that a pause of this process is not blamed on a member. */
 const tickMs = 250;
 const quietTicks = 4;
-/** Thousands of idle clients would keep a member busy with a ping each second. */
+/** Idle streams are pinged less often, because a ping per second from thousands of clients would keep a member busy. */
 const idleQuietTicks = 20;
 const answerTicks = 3;
-/** A member that is cut off answers pings. Its answer lacks the revision that calls saw so long before the ping. */
+/**
+ * A partitioned member still answers pings. An answer is outdated if it lacks the revision that the client's calls had
+ * seen this many ticks before the ping.
+ */
 const lagTicks = 2;
-/** After so many silent streams in a row, the time for an answer doubles with each: the network or the cluster may be slow. */
+/**
+ * After this many consecutive silent streams, each further one doubles the timeout for an answer, because the network
+ * or the cluster may be slow.
+ */
 const quickStreams = 8;
 const doublingsMax = 6;
 
-/** Notices a silent watch stream. The pings of the connection are rare, and a proxy answers them even if the member hangs. */
+/**
+ * Detects a silent watch stream. The connection's keepalive pings are not enough: they are rare, and a proxy answers
+ * them even if the member hangs.
+ */
 export class StreamMonitor {
   readonly #clock: Clock;
   readonly #endpoints: Pick<EndpointSet, 'lastSeen'>;
@@ -26,12 +35,15 @@ export class StreamMonitor {
     this.#clock = clock;
   }
 
-  /** `stop` must follow. `onSilence` is called at each tick while the stream is silent, and for each outdated answer to a ping. */
+  /**
+   * Calls `onSilence` at each tick while the stream is silent, and for each outdated answer to a ping. Call `stop`
+   * afterwards.
+   */
   start(stream: Pick<WatchStream, 'received' | 'ping' | 'isBehind' | 'isIdle'>, onSilence: () => void): void {
     let silentTicks = this.#silentTicks;
     let received = 0;
     let dueRevision = 0;
-    // A new stream owes the answer to its first request.
+    // Start as if a ping had just been sent, because a new stream must answer its first request.
     let ticks = quietTicks;
     const onTick = (): void => {
       const isOutdated = ticks >= quietTicks && stream.isBehind(dueRevision);

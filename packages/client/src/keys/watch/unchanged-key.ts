@@ -4,10 +4,12 @@ import { QuorateError } from '../../quorate-error.ts';
 import type { Watcher } from './watcher.ts';
 
 /**
- * Where the watcher of a single key can try again after a compaction at `revision`. Null if it may have missed a change.
+ * Returns the revision at which the watcher of a single key can resume after a compaction at `revision`. Null if the
+ * watcher may have missed a change.
  *
- * It has missed none if the key exists at `revision`, and was last modified before the first unseen revision. A missing
- * key or a range has no such proof, because a key may have come and gone.
+ * The watcher has missed nothing if the key exists at `revision`, and was last modified before the first unseen
+ * revision. There is no such proof for a missing key or a range, because a key may have been created and deleted
+ * meanwhile.
  */
 export async function findSafeStart(
   caller: Caller,
@@ -25,7 +27,8 @@ export async function findSafeStart(
       : null;
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    // After another compaction, the member's next refusal has its revision. Other failures leave no proof.
+    // After a second compaction, retry at the old position: the member's refusal then names the new compacted revision.
+    // Any other failure leaves no proof.
     return error.code === 'compacted' ? watcher.next : null;
   }
 }

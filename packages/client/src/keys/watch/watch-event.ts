@@ -13,7 +13,10 @@ export class WatchEvent {
   }
 
   readonly type: 'put' | 'delete';
-  /** The new state after a put. After a deletion it has only the key, and the deletion's revision as `modRevision`. */
+  /**
+   * The key's entry after a put. After a deletion, the entry has only the key, and the deletion's revision as
+   * `modRevision`.
+   */
   readonly entry: KeyValue;
   /**
    * The key's entry before the change. Null if the key did not exist, if that entry has been compacted, or if the watch

@@ -13,7 +13,7 @@ import { WatchStream, type WatchStreamOwner } from './watch-stream.ts';
 import type { Watcher, WatcherGroup, WatcherOwner } from './watcher.ts';
 import { inBackground } from '../../diagnostics/call-context.ts';
 
-/** After these errors, waiting does not help a watch that was never served. */
+/** Errors that retrying is not expected to fix. They fail a watch that no member has served yet. */
 const lastingProblems: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
   'tls-mismatch',
   'unknown-authority',
@@ -34,16 +34,16 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   readonly #caller: Caller;
   readonly #owner: WatcherOwner;
   readonly #watchers = new Set<Watcher>();
-  /** The watchers that somebody waits for. Without any, the group does not keep the process alive. */
+  /** The watchers that the program is waiting for. Without any, the group does not keep the process alive. */
   readonly #attended = new Set<Watcher>();
   readonly #ended = new AbortController();
   readonly #monitor: StreamMonitor;
   #stream: WatchStream | null = null;
-  /** Starts the monitor for the current stream. Null if that needs none. */
+  /** Starts the monitor for the current stream. Null if that stream needs no monitor. */
   #startMonitor: (() => void) | null = null;
-  /** The streams of this round whose tokens were refused. */
+  /** How many streams had their token refused in this round. */
   #refusals = 0;
-  /** The rounds since a member served the group in which one of another cluster or timeline has refused it. */
+  /** How many rounds were refused with `wrong-cluster` since a member last served the group. */
   #foreignRounds = 0;
 
   private constructor(caller: Caller, owner: WatcherOwner) {
@@ -69,7 +69,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     return this.#watchers.size;
   }
 
-  /** Whether a new watcher is created with the token that the client uses now. */
+  /** Whether a watcher that is added now would be created with the client's current token. */
   get hasCurrentToken(): boolean {
     const { login } = this.#caller.settings;
     return this.#stream === null || (login.isReady && this.#stream.opened.token === login.token);
@@ -89,13 +89,15 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       this.#attended.delete(watcher);
     } else if (!this.#attended.has(watcher)) {
       this.#attended.add(watcher);
-      // Its timeout begins now.
+      // `patienceMs` counts from when the program begins to wait for the watcher.
       if (watcher.unservedSinceMs !== null) watcher.unservedSinceMs = this.#caller.settings.clock.nowMs();
     }
     if (wasIdle !== (this.#attended.size === 0)) this.#applyAttendance();
   }
 
-  /** The stream and the timer of the monitor would each keep the process alive. */
+  /**
+   * Unreferences the stream and stops the monitor while no watcher is attended. Either would keep the process alive.
+   */
   #applyAttendance(): void {
     const isIdle = this.#attended.size === 0;
     this.#stream?.setIdle(isIdle);
@@ -121,19 +123,19 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   }
 
   requestProgress(watcher: Watcher): void {
-    // A member reports no progress for a stream with a watcher that starts in the future.
+    // Move watchers that start in the future to another stream: a member reports no progress for a stream with one.
     for (const later of this.#stream?.startingAfter(watcher) ?? []) this.#move(later);
     this.#stream?.requestProgress(watcher);
   }
 
   refusedUser(watcher: Watcher, reason: string, opened: OpenedStream): void {
-    // Before version 3.5, etcd says "permission denied" also if the token has ended: try another one first.
+    // Before version 3.5, etcd also answers an expired token with "permission denied". So try a new token first.
     const isUncertain = opened.token !== null && watcher.logins === 0;
     const details = isUncertain ? 'etcdserver: invalid auth token' : reason;
     const stated = { isStated: true, statedOutcome: null, neverSent: false };
     const failure = { grpcCode: grpcStatus.permissionDenied, details, ...stated };
     const { advice, error } = streamFailed(this.#caller.sender, opened, failure);
-    // The client may have had a newer token already, which is not known to be good either.
+    // Count a login, unless the client already had a newer token than this stream. That token is still untried.
     if (!this.#caller.settings.login.isReady || this.hasCurrentToken) watcher.logins += 1;
     watcher.needsNewToken = true;
     if (advice === 'log-in' && watcher.logins <= loginsMax) this.#move(watcher);
@@ -151,7 +153,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     let pauses = 0;
     let rounds = 0;
     let again: Route | null = null;
-    /** Whether an endpoint that was tried since the last pause failed for a reason that may pass. */
+    /** Whether an endpoint that was tried since the last pause failed for a reason that may be transient. */
     let mayRecover = false;
     let foreign: QuorateError | null = null;
     while (!signal.aborted && !this.#caller.isClosed) {
@@ -168,7 +170,8 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       }
       if (error.code === 'wrong-cluster') foreign = error;
       if (advice === 'log-in') this.#refusals += 1;
-      // With a wrong clock, members refuse each other's tokens, and other calls replace ours. So every member gets a round.
+      // If a clock is wrong, members refuse each other's tokens, and the client's other calls replace this stream's
+      // token. So each member gets its own round of attempts.
       if (this.#refusals > refusalsMax(route)) {
         this.#refusals = 0;
         rounds += 1;
@@ -180,7 +183,8 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       if (advice === 'log-in') continue;
       mayRecover ||= !lastingProblems.has(error.code);
       if (advice === 'next-endpoint' && tried.size < this.#caller.sender.endpoints.routes.length) continue;
-      // Settings that have never worked are wrong. Later, somebody may be renewing the certificates.
+      // Fail only watchers that were never served: their settings are wrong. For a watcher that was served, the cause
+      // may be a certificate renewal in progress.
       if (!mayRecover) this.#fail(error, (watcher) => !watcher.wasServed);
       if (foreign !== null) this.#warnOfForeign(foreign);
       foreign = null;
@@ -193,8 +197,9 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   }
 
   /**
-   * A watch goes on waiting for its own cluster, whose data may come back. Without a limit it gets no error that says why. The first
-   * round proves nothing, because a restored cluster refuses the client once before the client follows it.
+   * Warns that a watch is refused by another cluster. The watch keeps waiting for its own cluster, whose data may come
+   * back. Without `patienceMs`, no error would ever say why. The warning waits for the second round, because a restored
+   * cluster refuses the client once before the client switches to it.
    */
   #warnOfForeign(error: QuorateError): void {
     if (![...this.#attended].some(({ patienceMs }) => patienceMs === Infinity)) return;
@@ -206,7 +211,10 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     );
   }
 
-  /** A watcher that nobody waits for is tried as long as a call, and again when its loop begins. */
+  /**
+   * Fails the attended watchers that have been unserved for their `patienceMs`. An unattended watcher is suspended
+   * after the client's `timeoutMs`, and retried when its loop begins.
+   */
   #checkPatience(error: QuorateError): void {
     const { clock, timeoutMs } = this.#caller.settings;
     const nowMs = clock.nowMs();
@@ -234,7 +242,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     const mayBeBalanced = spreadsCalls || (isReplaceable && sender.settings.endpoints.length === 1);
     const onSilence = (): void => {
       sender.health.reportNoAnswer(opened.route);
-      // Otherwise only a new connection can reach another member.
+      // Leave only if a new stream can reach another member. Otherwise that takes a new connection.
       if (spreadsCalls || sender.endpoints.routes.length > 1) leave();
     };
     this.#startMonitor =
@@ -260,7 +268,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     if (isStreamLimit(failure.details))
       return { advice, error: new QuorateError('too-many-watches', failure.details, { endpoint }) };
     const { error, ...judged } = streamFailed(this.#caller.sender, opened, failure, this.#refusals);
-    // One request that is too large ends the whole stream. The other watchers go on.
+    // An oversized request ends the whole stream. Fail only the watcher with the largest request, and keep the rest.
     const culprit = error.code === 'request-too-large' ? stream.largestUnanswered() : null;
     culprit?.fail(error);
     // A member cancels its streams when it shuts down.

@@ -6,13 +6,16 @@ import { type ClusterRevision, Watcher, type WatcherGroup, type WatcherOwner } f
 
 /** The most streams for watches. Members and proxies limit the streams of a connection, and calls need some, too. */
 const groupsMax = 64;
-/** So many watchers share a stream before the next one is opened, which goes to another endpoint. */
+/** The number of watchers on a stream at which the pool opens another stream, to another endpoint. */
 const groupSize = 2_048;
-/** The most that waits for all consumers together. */
+/** The most bytes that the queues of all watchers may hold together. */
 const queuedMaxBytes = 64 * 1024 * 1024;
 /** The most watchers that are kept up to date although nobody iterates over them. A program may have forgotten them. */
 const unattendedMax = 1_024;
-/** What they queue together. Without any queue, a compaction before its loop would end a watch. */
+/**
+ * The most bytes that unattended watchers may queue together. Without a queue, a compaction before the loop begins
+ * would end the watch.
+ */
 const unattendedMaxBytes = 4 * 1024 * 1024;
 
 /** What a watch needs of its client or namespace. */
@@ -26,7 +29,7 @@ export class WatchPool implements WatcherOwner {
   readonly #behind = new Set<Watcher>();
   #queuedBytes = 0;
   readonly #closing = new Set<Watcher>();
-  /** The oldest is first. */
+  /** The watchers that the program is not waiting for, oldest first. */
   readonly #unattended = new Set<Watcher>();
   #unattendedBytes = 0;
 
@@ -60,10 +63,10 @@ export class WatchPool implements WatcherOwner {
     }
   }
 
-  /** Starts a new watcher that has no start revision. No later write of the client gets ahead of it. */
+  /** Starts a new watcher that has no start revision. The watcher will see every later write of this client. */
   start(watcher: Watcher): void {
     this.caller.watchStarts.add(watcher);
-    // A loop that begins in this iteration starts the watcher itself.
+    // Defer the opening, because a loop that begins in this iteration of the event loop starts the watcher itself.
     defer(this.caller.settings.clock, () => watcher.open());
   }
 
@@ -78,7 +81,8 @@ export class WatchPool implements WatcherOwner {
     else this.#unattended.delete(watcher);
     if (this.#unattended.size <= unattendedMax) return;
     const [oldest = watcher] = this.#unattended;
-    // It keeps its position, and continues there if a loop begins. The client no longer refers to it.
+    // Suspend the oldest watcher. It keeps its position, and resumes there if a loop begins. The client drops its
+    // references to it.
     this.setUnattended(oldest, false);
     this.started(oldest);
     oldest.rewind();
@@ -96,7 +100,10 @@ export class WatchPool implements WatcherOwner {
     }
   }
 
-  /** Closes a watcher, at once unless there are very many: one signal can abort all, and leases must be renewed meanwhile. */
+  /**
+   * Closes a watcher, at once unless very many are closing. One signal can abort all watchers, so the closing yields to
+   * the event loop, where leases must still be renewed.
+   */
   closeSoon(watcher: Watcher): void {
     this.#closing.add(watcher);
     if (this.#closing.size === 1) void this.#closeAll();

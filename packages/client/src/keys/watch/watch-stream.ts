@@ -11,21 +11,26 @@ import { isForUser, type TransportFailure } from '../../transport/transport-fail
 import { findSafeStart } from './unchanged-key.ts';
 import type { Watcher } from './watcher.ts';
 
-/** The most requests for new watchers that wait for their answers, and their bytes. A single one may be larger. */
+/** Limits the number and the total size of unanswered requests to create watchers. A single request may be larger. */
 const unansweredMax = 128;
 const unansweredMaxBytes = 64 * 1024;
-/** A member ignores a request for progress while another watcher of the stream catches up. So it is retried. */
+/** Progress requests are retried, because a member ignores them while another watcher of the stream is catching up. */
 const progressRetryMs = 250;
 const progressRetriesMax = 20;
-/** After so many pings without an event, a stream is idle. */
+/** A stream counts as idle after this many pings without an event. */
 const idlePings = 60;
-/** The id in responses about the whole stream. */
+/** The watch id of responses that concern the whole stream. */
 const noWatcher = -1n;
-/** The id in bookmarks. Unlike etcd's reports about a whole stream, they never overtake another response. */
+/**
+ * The watch id of bookmarks, which are Quorate's progress reports for a whole stream. Unlike etcd's reports, they never
+ * overtake another response.
+ */
 const bookmarkId = -2n;
 
 export interface WatchStreamOwner {
-  /** The member has refused or ended a watcher because of its user. The stream as such goes on. */
+  /**
+   * Called when the member has refused or ended a watcher because of its login or permissions. The stream stays open.
+   */
   refusedUser(watcher: Watcher, reason: string, opened: OpenedStream): void;
 }
 
@@ -34,10 +39,15 @@ type Subscription = {
   readonly watcher: Watcher;
   readonly startRevision: number;
   readonly requestBytes: number;
-  /** So many reports of progress may be older than the watcher. etcd's answer to a creation can overtake a report. */
+  /**
+   * How many of the stream's progress reports may predate this watcher. In etcd, the answer to a creation can overtake
+   * a report.
+   */
   readonly olderReports: number;
   id: bigint;
-  /** The fragments of an incomplete response, and their bytes. As events they would take twenty times the memory. */
+  /**
+   * The encoded fragments of an incomplete response, and their size. Decoded, they would take twenty times the memory.
+   */
   fragments: Uint8Array[] | null;
   fragmentBytes: number;
 };
@@ -47,7 +57,7 @@ export class WatchStream {
   readonly opened: OpenedStream;
   /** Whether the member has accepted a watcher. */
   wasServed = false;
-  /** The number of messages so far. */
+  /** The number of messages received so far. */
   received = 0;
   readonly #caller: Caller;
   readonly #stream: MessageStream;
@@ -56,7 +66,7 @@ export class WatchStream {
   readonly #ended = new AbortController();
   readonly #restoreCheck: RestoreCheck;
   readonly #unsent = new Set<Watcher>();
-  /** A refusal has no id, so answers are matched by their order. */
+  /** The unanswered creation requests. Answers are matched to them by order, because a refusal has no watch id. */
   readonly #unanswered: Subscription[] = [];
   #unansweredBytes = 0;
   readonly #byWatcher = new Map<Watcher, Subscription>();
@@ -65,9 +75,12 @@ export class WatchStream {
   #cancelProgressTimer: (() => void) | null = null;
   #reports = 0;
   #isReportDue = false;
-  /** No id is used twice, so late responses to a cancelled watcher reach nobody. */
+  /** Ids are never reused, so a late response to a cancelled watcher cannot reach another watcher. */
   #lastId = 0n;
-  /** etcd's gRPC proxy chooses the ids itself, and answers in any order. It gets one request at a time. */
+  /**
+   * Whether the server accepts the client's watch ids. etcd's gRPC proxy chooses its own, and answers in any order. So
+   * while this is false, only one creation request is in flight.
+   */
   #takesIds = false;
   /** The highest revision in a response. */
   #revision = 0;
@@ -76,7 +89,7 @@ export class WatchStream {
   #isUnreferenced = false;
   #pingsSinceEvent = 0;
   #wrongCluster: TransportFailure | null = null;
-  /** Compacted watchers read their keys one at a time, which leaves room for the program's calls. */
+  /** Runs the reads of `findSafeStart` one at a time, so that they leave room for the program's calls. */
   #keyReads: Promise<void> = Promise.resolve();
 
   constructor(caller: Caller, opened: OpenedStream & { stream: MessageStream }, owner: WatchStreamOwner) {
@@ -126,11 +139,11 @@ export class WatchStream {
     this.#byWatcher.delete(watcher);
     this.#wantProgress.delete(watcher);
     this.#restoreCheck.forget(watcher);
-    // One that is not created yet is cancelled when its answer arrives.
+    // If the member has not created the watcher yet, `#answered` cancels it when the answer arrives.
     if (subscription !== undefined && this.#byId.delete(subscription.id)) this.#sendCancel(subscription.id);
   }
 
-  /** The other watchers that may start in the future even if this one does not. */
+  /** The other watchers whose start revision may be in the future even when that of `watcher` is not. */
   startingAfter(watcher: Watcher): Watcher[] {
     const revision = Math.max(this.#revision, this.#byWatcher.get(watcher)?.startRevision ?? watcher.next);
     const later: Watcher[] = [];
@@ -139,16 +152,19 @@ export class WatchStream {
     return later;
   }
 
-  /** The member answers for the whole stream. Only the watchers that have asked get the answer. */
+  /** Requests a progress report. The report covers the whole stream, but only the watchers that asked receive it. */
   requestProgress(watcher: Watcher): void {
     this.#wantProgress.add(watcher);
     if (this.#cancelProgressTimer === null) this.#sendProgressRequest(progressRetriesMax);
   }
 
   /**
-   * Makes the member send something. It may ignore a request for progress, but it answers each request for a watcher. Quorate
-   * gets an id that is in use, which it refuses at little cost. Other servers get a new id, so that no refusal can affect a
-   * real watcher. A watcher that is created is cancelled when the answer arrives.
+   * Makes the member send a response, by requesting a watcher. A member may ignore a progress request, but it answers
+   * every creation request.
+   *
+   * For Quorate, the request has an id that is in use, which is cheap to refuse. For other servers it has a new id, so
+   * that a refusal cannot affect a real watcher. If the server creates the watcher, it is cancelled when the answer
+   * arrives.
    */
   ping(): void {
     const [model] = this.#byWatcher.values();
@@ -162,12 +178,18 @@ export class WatchStream {
     });
   }
 
-  /** Whether rare pings are enough. Behind an HTTP/2 proxy they never are: calls tell nothing about this stream's member. */
+  /**
+   * Whether infrequent pings are enough. Behind an HTTP/2 proxy they never are, because the client's calls may reach
+   * other members than this stream does.
+   */
   get isIdle(): boolean {
     return this.#pingsSinceEvent >= idlePings && this.opened.route.connection.spreadsCalls !== true;
   }
 
-  /** Whether the member's answers show that it lacks a revision. Those of etcd's gRPC proxy may have old revisions. */
+  /**
+   * Whether the member's responses show that it lacks `revision`. Always false for etcd's gRPC proxy, whose responses
+   * may carry old revisions.
+   */
   isBehind(revision: number): boolean {
     return this.#takesIds && this.#unanswered.length === 0 && this.#revision < revision;
   }
@@ -256,8 +278,9 @@ export class WatchStream {
   }
 
   /**
-   * A stream outlives the check at its start: the client may have moved on since, and an upgraded cluster gets its history id
-   * later. The watchers of a stream that ends here continue in the client's timeline, or fail there.
+   * Whether a response comes from another timeline, which ends the stream. The check at the stream's start is not
+   * enough: the client may have switched timelines since, and an upgraded cluster gets its history id later. The
+   * stream's watchers then resume in the client's timeline, or fail there.
    */
   #isOfOtherTimeline({ header }: WatchResponse): boolean {
     const { sender, settings } = this.#caller;
@@ -291,13 +314,15 @@ export class WatchStream {
     this.#byId.set(subscription.id, subscription);
     const { clusterId = 0n, revision = 0 } = response.header ?? {};
     if (subscription.startRevision === 0 && watcher.next !== 0 && watcher.next <= revision) {
-      // A write of the client has fixed the start meanwhile, and this member is past it.
+      // A write of this client has set the watcher's start revision meanwhile, and the member is already past it.
+      // Create the watcher again at that revision.
       this.remove(watcher);
       this.add(watcher);
       return;
     }
     const { cluster, endpoints } = this.#caller.sender;
-    // `RestoreCheck` ends a watcher that has seen another cluster, and the next read decides which one the client uses.
+    // For a watcher that has seen another cluster, `RestoreCheck` ends the watcher, and the client's next read decides
+    // which cluster to use.
     const isNew = watcher.seen.clusterId === 0n;
     const failure = cluster.check(this.opened.route.endpoint, response.header, isNew ? undefined : noHistory);
     if (failure === null) endpoints.lastSeen = { clusterId, revision };
@@ -341,13 +366,16 @@ export class WatchStream {
     subscription.fragments?.push(copyOf(encoded));
     subscription.fragmentBytes = response.fragment ? totalBytes : 0;
     if (response.fragment) return;
-    // The keys and values are views of the message. In a queue, they would keep all bytes that arrived with it.
+    // Keys and values are views into the message. Copy it before queueing, or they would keep the whole receive buffer
+    // in memory.
     const last = watcher.isAwaited ? response : this.#decode(copyOf(encoded));
     const events = fragments?.flatMap((each) => this.#decode(each).events).concat(last.events) ?? last.events;
     watcher.receive(events, response.header?.revision ?? 0, totalBytes);
   }
 
-  /** The member has ended a watcher. After a compaction it continues if it has provably missed nothing. */
+  /**
+   * Handles a watcher that the member has ended. After a compaction, the watcher resumes if it provably missed nothing.
+   */
   #cancelled(subscription: Subscription, response: WatchResponse): void {
     const { watcher, startRevision } = subscription;
     const { compactRevision } = response;
@@ -375,7 +403,7 @@ export class WatchStream {
     }
   }
 
-  /** The member has refused or ended a watcher. */
+  /** Handles a watcher that the member has refused or ended for good. */
   #refused(watcher: Watcher, { compactRevision, cancelReason }: WatchResponse): void {
     const endpoint = this.#endpoint;
     // etcd puts the status of some refusals into the text.

@@ -2,25 +2,27 @@ import { type Event, type WatchCreateRequest, WatchRequest } from '@quorate/prot
 import { QuorateError } from '../../quorate-error.ts';
 import { toBatches, type WatchBatch } from './watch-event.ts';
 
-/** A watcher leaves its stream when this much waits for its consumer, and returns when a quarter of it is left. */
+/**
+ * A watcher leaves its stream when its queue reaches this size, and rejoins when the queue has drained to a quarter.
+ */
 const queueMaxBytes = 4 * 1024 * 1024;
-/** What a watcher may queue before its loop, however much forgotten ones hold. */
+/** The bytes that a watcher may always queue before its loop begins, however much other unattended watchers hold. */
 const queueMinBytes = 4 * 1024;
 /** The approximate memory for a response, and for each of its events, without keys and values. */
 const overheadBytes = 384;
 
-/** A revision that a cluster has had. Both are 0 if nothing is known. */
+/** A revision of a cluster, with the `ClusterGuard` generation. `clusterId` and `revision` are 0 if unknown. */
 export type ClusterRevision = { clusterId: bigint; generation: number; revision: number };
 
-/** Has all watchers of a client. */
+/** Owns all watchers of a client. */
 export interface WatcherOwner {
   /** Whether the watchers that nobody waits for may queue more events. */
   readonly hasRoomForUnattended: boolean;
   /** Puts a watcher into a group, but not into `except`. */
   assign(watcher: Watcher, except?: WatcherGroup): void;
-  /** The watcher's start is known, or no longer matters. */
+  /** Called when the watcher's start revision is known, or no longer matters. */
   started(watcher: Watcher): void;
-  /** Notes whether the client keeps a watcher that nobody waits for. */
+  /** Adds a watcher to, or removes it from, those that the client keeps although nobody waits for them. */
   setUnattended(watcher: Watcher, isUnattended: boolean): void;
   /** Counts the bytes that a watcher's queue has gained, or lost if they are negative. */
   queued(watcher: Watcher, bytes: number): void;
@@ -30,11 +32,11 @@ export interface WatcherOwner {
 export interface WatcherGroup {
   remove(watcher: Watcher): void;
   requestProgress(watcher: Watcher): void;
-  /** Notes the watcher's `isAttended`. */
+  /** Called when the watcher's `isAttended` may have changed. */
   attendanceChanged(watcher: Watcher): void;
 }
 
-/** The batches of one response, and the revision at which to receive them again. */
+/** The batches of one response. `from` is the revision at which to resume if they are dropped from the queue. */
 type Queued = { readonly batches: readonly WatchBatch[]; readonly bytes: number; readonly from: number };
 
 /**
@@ -46,24 +48,32 @@ type Queued = { readonly batches: readonly WatchBatch[]; readonly bytes: number;
 export class Watcher {
   readonly request: WatchCreateRequest;
   readonly patienceMs: number;
-  /** Null before the start, while the queue is too full, while it is suspended because nobody waits for it, and after the end. */
+  /**
+   * Null before the start, while the queue is too full, while an unattended watcher is suspended, and after the end.
+   */
   group: WatcherGroup | null = null;
   /** The next revision to receive. 0 means that it is not known yet, because the watch starts with the next change. */
   next: number;
-  /** The revision at which the watch starts, or 0 likewise. */
+  /** The revision at which the watch starts, or 0 if that is not known yet. */
   firstRevision: number;
   /** The timeline to which `next` belongs. */
   readonly seen: ClusterRevision;
-  /** Since when it waits for a member. Null while one serves it. */
+  /** When the watcher began to wait for a member. Null while a member serves it. */
   unservedSinceMs: number | null = null;
   wasServed = false;
-  /** Set by bookmarks, which only Quorate sends. etcd may keep its id in a restore, so an old key proves nothing there. */
+  /**
+   * Whether the server is Quorate, as its bookmarks show. `findSafeStart` is safe only there: etcd may keep its cluster
+   * id in a restore, so an unchanged key proves nothing.
+   */
   isAtQuorate = false;
-  /** Whether a member has refused its token since it was last served, and how many logins that has caused. */
+  /** Whether a member has refused the token since the watcher was last served, and how many logins that has caused. */
   needsNewToken = false;
   logins = 0;
   readonly #owner: WatcherOwner;
-  /** Earlier events are duplicates. Progress does not raise it, because etcd 3.4 may report that ahead of the events. */
+  /**
+   * Events before this revision are duplicates. A progress report does not raise it, because etcd 3.4 may send the
+   * report ahead of the events.
+   */
   #eventsFrom = 0;
   /** The last revision that `advance` was given. */
   #advancedTo = 0;
@@ -87,22 +97,22 @@ export class Watcher {
     this.seen = seen;
   }
 
-  /** Whether the consumer waits, so that the next response does not enter the queue. */
+  /** Whether the consumer is waiting, so that the next response bypasses the queue. */
   get isAwaited(): boolean {
     return this.#consumer !== null;
   }
 
-  /** Whether somebody iterates over the watch, or waits until it is ready. Only then it keeps the process alive. */
+  /** Whether the program iterates over the watch or awaits `ready`. Only then does the watch keep the process alive. */
   get isAttended(): boolean {
     return this.#hasConsumer || this.#readiness !== null;
   }
 
-  /** Asks a member for the watcher, unless that has happened. */
+  /** Requests the watcher from a member, unless it has been requested already or has ended. */
   open(): void {
     if (this.group === null && !this.#isEnded && !this.wasServed) this.#owner.assign(this);
   }
 
-  /** Resolves when a member has created the watcher. Rejects if it ends before. Call it once. */
+  /** Resolves when a member has created the watcher. Rejects if the watcher ends first. Call this method only once. */
   ready(): Promise<void> {
     this.#mayBeForgotten = false;
     if (this.wasServed) return Promise.resolve();
@@ -114,7 +124,7 @@ export class Watcher {
     });
   }
 
-  /** Fixes the start, unless a member has created the watcher meanwhile. */
+  /** Makes the watch start after `revision`, unless its start revision is already known. */
   startAfter(revision: number, clusterId: bigint, generation: number): void {
     if (this.next !== 0) return;
     this.next = revision + 1;
@@ -122,7 +132,10 @@ export class Watcher {
     Object.assign(this.seen, { clusterId, generation, revision });
   }
 
-  /** The first revision that may have events for it. 0 while no member has confirmed that its start is in the history. */
+  /**
+   * The first revision whose events the watcher may not have received. 0 until a member has confirmed that the start
+   * revision is in its history.
+   */
   get firstUnseen(): number {
     const first = Math.max(this.next, this.#advancedTo + 1);
     return this.#wasUpToDate || first > this.firstRevision ? first : 0;
@@ -133,8 +146,8 @@ export class Watcher {
   }
 
   /**
-   * Starts or continues the watcher, and returns the batches of the next response. Resolves to none if the watcher ends
-   * meanwhile. After the last batches it throws the reason of the end, if there is one.
+   * Starts or resumes the watcher, and returns the batches of the next response. Resolves to an empty list if the
+   * watcher ends meanwhile. If the watcher has failed, throws its error once the queue is empty.
    */
   take(): readonly WatchBatch[] | Promise<readonly WatchBatch[]> {
     if (!this.#hasConsumer) {
@@ -159,7 +172,7 @@ export class Watcher {
     return WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest } }).finish();
   }
 
-  /** A member has created the watcher at this revision. */
+  /** Called when a member has created the watcher. `revision` is that member's current revision. */
   created(revision: number): void {
     this.unservedSinceMs = null;
     this.wasServed = true;
@@ -177,7 +190,7 @@ export class Watcher {
     this.#owner.setUnattended(this, true);
   }
 
-  /** Takes all events of a response, which had so many bytes. Without events it reports progress up to `revision`. */
+  /** Receives all events of a response of size `bytes`. A response without events reports progress up to `revision`. */
   receive(events: readonly Event[], revision: number, bytes: number): void {
     // Ignore progress before the start of the watch: a member that lags behind may report it, and so does etcd before
     // 3.6 if the start is in the future.
@@ -195,7 +208,7 @@ export class Watcher {
       this.#queuedBytes + queued.bytes > queueMinBytes &&
       !this.#owner.hasRoomForUnattended
     ) {
-      // A loop would fetch these events again.
+      // Drop the events and leave the stream. If a loop begins later, it fetches them again.
       this.next = from;
       this.#advancedTo = 0;
       return this.group?.remove(this);
@@ -209,15 +222,15 @@ export class Watcher {
   }
 
   /**
-   * Takes progress that the consumer has not asked for. The watcher would resume at `revision`, not after it, because a
-   * member answers no request for progress while a watcher starts in the future.
+   * Records progress that the consumer has not asked for. The watcher resumes at `revision` rather than after it,
+   * because a member answers no progress request while a watcher starts in the future.
    */
   advance(revision: number): void {
     this.next = Math.max(this.next, revision);
     this.#advancedTo = revision;
   }
 
-  /** Empties the queue and leaves the stream. The watcher receives the same again when its consumer returns. */
+  /** Empties the queue and leaves the stream. The dropped events are fetched again when the consumer asks for more. */
   rewind(): void {
     this.group?.remove(this);
     this.next = this.#queue[0]?.from ?? this.next;
@@ -234,13 +247,15 @@ export class Watcher {
   }
 
   /**
-   * Ends the watcher. The consumer gets what is queued, and then the error. One that was never served, and that nobody waits for,
-   * is tried again when somebody does, because the program may first grant itself the permission.
+   * Ends the watcher. The consumer receives the queued events, and then the error.
+   *
+   * An unattended watcher that was never served is only suspended, and is retried when the program waits for it. The
+   * program may have granted itself a missing permission by then.
    */
   fail(error: QuorateError): void {
     if (this.#isEnded) return;
     if (!this.wasServed && !this.isAttended) {
-      // No write need wait for a watch that the cluster refuses.
+      // The client's writes need not wait for the start of a watch that the cluster refuses.
       if (!error.isOutage) this.#owner.started(this);
       return this.setAside();
     }
