@@ -147,6 +147,8 @@ const sections: readonly Section[] = [
       'docs/internals/nilext.md',
       'docs/internals/jobs.md',
       'docs/internals/bullmq-layout.md',
+      'docs/internals/shared-directories.md',
+      'docs/internals/backup-checks.md',
       'packages/raft/DESIGN.md',
       'packages/replica/DESIGN.md',
       'packages/kv/DESIGN.md',
