@@ -18,12 +18,12 @@ export type MemberSecurityHost = {
   readonly logger: Logger;
 };
 
-/** HTTP/2 is preferred, because a proxy that offers both passes gRPC on in whichever is chosen. */
+/** HTTP/2 is preferred, because a proxy that offers both protocols forwards gRPC over whichever is negotiated. */
 const clientProtocols = ['h2', 'http/1.1'];
 
-/** The certificates of a member, for its clients and for the other members, and what is made of them. */
+/** A member's TLS credentials for clients and for peers, and the acceptors and peer links that use them. */
 export class MemberSecurity {
-  /** How this member connects to others. */
+  /** How this member connects to its peers. */
   readonly links: PeerLinks;
   readonly #configuration: ServerConfiguration;
   readonly #host: MemberSecurityHost;
@@ -75,34 +75,34 @@ export class MemberSecurity {
           );
   }
 
-  /** Accepts the connections of clients to one listener. Null if this member has no certificate for clients. */
+  /** Creates the TLS acceptor for one client listener. Null if this member has no certificate for clients. */
   acceptClients(protocols: readonly string[] = clientProtocols): TlsAcceptor | null {
     const { clientSecurity, clientCertAuth } = this.#configuration;
     return this.#acceptor(clientSecurity, this.#clients, protocols, clientCertAuth);
   }
 
-  /** Accepts the connections of other members. Null if this member has no certificate for them. */
+  /** Creates the TLS acceptor for the peer listener. Null if this member has no peer certificate. */
   acceptPeers(): TlsAcceptor | null {
     return this.#acceptor(this.#configuration.peerSecurity, this.#peers, [], false);
   }
 
-  /** The present credentials of both ports. */
+  /** The current credentials for clients and for peers. */
   credentials(): { readonly clients: Credentials | null; readonly peers: Credentials | null } {
     return { clients: this.#clients?.value ?? null, peers: this.#peers?.value ?? null };
   }
 
-  /** The public ids of the cluster secrets. The first one signs. */
+  /** The public ids of the cluster secrets. The first secret signs this member's certificate. */
   secretIds(): readonly string[] {
     return this.#peers?.value.secrets.map(({ id }) => id) ?? [];
   }
 
-  /** Until when the certificates in the files are valid. */
+  /** The validity periods of the certificates that were read from files, one per file. */
   expiries(): readonly Expiry[] {
     const all = [this.#clients, this.#peers].flatMap((credentials) => credentials?.value.expiries ?? []);
     return [...new Map(all.map((expiry) => [expiry.file, expiry])).values()];
   }
 
-  /** Resolves when no file is read any more. */
+  /** Stops reloading the credentials. Resolves when no file is being read any more. */
   async close(): Promise<void> {
     await this.#clients?.close();
     await this.#peers?.close();
@@ -152,7 +152,7 @@ async function openCredentials(
   }
 }
 
-/** Makes a certificate for the hosts of these URLs. Nobody knows its CA, so nobody can check it. */
+/** Issues a certificate for the hosts of these URLs from a throwaway CA, so nobody can verify it. */
 async function makeCertificate(name: string, urls: readonly string[], years: number): Promise<CertifiedKey> {
   // Load the package here, because it takes time and most members do not need it.
   const { CertificateAuthority, validFor } = await importCertificates();
@@ -161,7 +161,10 @@ async function makeCertificate(name: string, urls: readonly string[], years: num
   return authority.issueMember({ name, peerUrl: 'https://localhost:2380', hosts: hostsOf(urls) }, valid);
 }
 
-/** What the certificate from a cluster secret says. A member that moves from http has its next URL among those it listens at. */
+/**
+ * The names in the certificate that this member issues to itself from the cluster secret. The listen URLs count too,
+ * because a member that is moving from http to https has its future peer URL among them.
+ */
 function identityOf(configuration: ServerConfiguration): MemberIdentity {
   const { name, initialAdvertisePeerUrls, listenPeerUrls, advertiseClientUrls } = configuration;
   const peerUrls = [...initialAdvertisePeerUrls, ...listenPeerUrls];

@@ -1,10 +1,10 @@
 import { lookup } from 'node:dns/promises';
 import { isWildcard, type NetworkAddress, parseUrl } from '../../configuration/network-address.ts';
 
-/** A URL to listen on, and its address with an IP address in the place of a name. */
+/** A URL to listen on, and its address with the host name resolved to an IP address. */
 export type Endpoint = { readonly url: string; readonly address: NetworkAddress };
 
-/** One listening socket. It is bound to the address of `own`, and serves all `endpoints`, which include that one. */
+/** One listening socket. It is bound to the address of `own`, and serves all `endpoints`, including `own`. */
 export type Binding = { readonly own: Endpoint; readonly endpoints: readonly Endpoint[] };
 
 /** Resolves a name as `Server.listen` would. Rejects with the error of the lookup. */
@@ -14,7 +14,10 @@ export async function endpointOf(url: string): Promise<Endpoint> {
   return { url, address: { ...address, host: (await lookup(address.host)).address } };
 }
 
-/** Gives endpoints one socket if the system would refuse a second one: those of one address, or behind a wildcard. */
+/**
+ * Groups endpoints into sockets. Endpoints share a socket if the system would refuse to bind a second one: they have
+ * the same address, or one has a wildcard address that covers the other.
+ */
 export function bindingsOf(endpoints: readonly Endpoint[]): readonly Binding[] {
   const widestFirst = endpoints.toSorted((left, right) => width(right.address) - width(left.address));
   const groups = Map.groupBy(
@@ -25,8 +28,8 @@ export function bindingsOf(endpoints: readonly Endpoint[]): readonly Binding[] {
 }
 
 /**
- * The endpoints that a connection to a local IP address is for.
- * So `http://127.0.0.1` beside `https://0.0.0.0` admits plaintext only on the loopback interface.
+ * Returns the endpoints that match the local IP address of a connection. For example, `http://127.0.0.1` beside
+ * `https://0.0.0.0` on one port admits plaintext only on the loopback interface.
  */
 export function endpointsAt({ endpoints }: Binding, localAddress = ''): readonly Endpoint[] {
   if (endpoints.length === 1) return endpoints;
@@ -40,7 +43,7 @@ function covers(wide: NetworkAddress, narrow: NetworkAddress): boolean {
   return wide.port !== 0 && wide.port === narrow.port && hasHost(wide.host, narrow.host);
 }
 
-/** `::` takes IPv4 as well. */
+/** Whether a socket bound to `bound` accepts connections to `host`. The wildcard `::` also accepts IPv4. */
 function hasHost(bound: string, host: string): boolean {
   return bound === host || bound === '::' || (bound === '0.0.0.0' && !host.includes(':'));
 }

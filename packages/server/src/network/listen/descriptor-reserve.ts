@@ -2,16 +2,19 @@ import type { Socket } from 'node:net';
 import type { Clock, Logger } from '@quorate/replica';
 import type { IdleConnections } from './idle-connections.ts';
 
-/** The descriptors that are kept for files, threads and peers. etcd keeps 150. */
+/** The most file descriptors that are reserved for files, threads and peers. etcd reserves 150. */
 const reserveMax = 160;
-/** How many idle connections are closed when a new one reaches the reserve, so that the next ones find room below it. */
+/**
+ * The most idle connections to close when a new connection gets a reserved descriptor. Closing several lets the next
+ * connections get descriptors below the reserve.
+ */
 const idleClosedMax = 64;
-/** The part of the reserve for connections that have come before idle ones made room. */
+/** The fraction of the reserve for connections that were accepted before idle connections were closed for them. */
 const replacingPart = 1 / 20;
 const warningIntervalMs = 10_000;
 
 export type DescriptorReserveOptions = {
-  /** The most descriptors of this process. */
+  /** The process's limit on open file descriptors. */
   readonly limit: number;
   /** How many connections of this listener may use the reserve. */
   readonly share: number;
@@ -24,8 +27,9 @@ export type DescriptorReserveOptions = {
 /**
  * Keeps the connections of one listener from taking the last file descriptors of the process.
  *
- * POSIX gives a new connection the lowest free descriptor. So its number says when all below the reserve are in use,
- * whoever has them: another listener, another member in this process, or the program around it. Nothing is counted.
+ * POSIX gives a new connection the lowest free descriptor. So a descriptor in the reserved range shows that all lower
+ * descriptors are in use, whether by another listener, another member in this process, or the embedding program. Open
+ * descriptors therefore need not be counted.
  */
 export class DescriptorReserve {
   readonly #options: DescriptorReserveOptions;
@@ -33,7 +37,7 @@ export class DescriptorReserve {
   readonly #share: number;
   /** The connections that use the reserve, the oldest first. */
   readonly #admitted = new Set<Socket>();
-  /** The connections that use the reserve in place of idle ones. */
+  /** The connections that may use the reserve because idle connections were closed for them. */
   readonly #replacing = new Set<Socket>();
   readonly #replacingMax: number;
   #closed = 0;
@@ -48,8 +52,8 @@ export class DescriptorReserve {
   }
 
   /**
-   * Returns whether a new connection may stay, and closes it if not. In a full share it displaces the connection that
-   * has sent least, so that idle connections keep out no peer.
+   * Returns whether a new connection may stay, and closes it if not. If the listener's share of the reserve is full,
+   * the new connection evicts the one that has sent the fewest bytes, so that idle connections cannot lock out a peer.
    */
   admit(socket: Socket, idle?: IdleConnections): boolean {
     if (descriptorOf(socket) < this.#firstReserved) return true;
@@ -89,7 +93,7 @@ export class DescriptorReserve {
   }
 }
 
-/** Node.js has no public name for it. -1 where sockets have no descriptors, as on Windows. */
+/** The socket's file descriptor, for which Node.js has no public API. -1 if it has none, as on Windows. */
 function descriptorOf(socket: Socket): number {
   const handle = Reflect.get(socket, '_handle') as { readonly fd?: number } | null | undefined;
   return handle?.fd ?? -1;

@@ -2,22 +2,23 @@ import type { Socket } from 'node:net';
 import type { Clock, Timer } from '@quorate/replica';
 
 /**
- * The time for which a connection may wait for a request, in milliseconds. A balancer must be the one that closes it, or
- * a request that is on its way fails. Google's balancers keep a connection for ten minutes, and most others for less.
+ * The idle timeout of a connection, in milliseconds. A load balancer must close an idle connection before the server
+ * does, or a request in flight can fail. Google's load balancers keep a connection for ten minutes, and most others for
+ * less.
  */
 export const idleMaxMs = 620_000;
 /** After this time, in milliseconds, an idle connection may be closed to make room for a new one. */
 export const idleMinMs = 5_000;
 
-/** For each connection, the sets in which it is while it may be closed: one for each limit against which it counts. */
+/** For each connection, one set per connection limit that applies to it. It is in those sets while it is evictable. */
 const setsOf = new WeakMap<Socket, Set<Socket>[]>();
 
-/** Of the connections that share a limit, those that may be closed when it is reached. */
+/** The idle connections that may be evicted when their shared connection limit is reached. */
 export class IdleConnections {
   /** The one that has been idle longest is first. */
   readonly #idle = new Set<Socket>();
 
-  /** Includes a connection from now on, whenever `keepIdle` has kept it for `idleMinMs`. */
+  /** Registers a connection. It is evictable whenever it has been idle under `keepIdle` for `idleMinMs`. */
   track(socket: Socket): void {
     setsOf.set(socket, [...(setsOf.get(socket) ?? []), this.#idle]);
   }
@@ -31,7 +32,10 @@ export class IdleConnections {
   }
 }
 
-/** Closes a connection after `timeoutMs`, or earlier if another needs its room. Cancel it when bytes arrive, and at the close. */
+/**
+ * Marks a connection as idle. The connection is closed after `timeoutMs`, or earlier if it is evicted for a new
+ * connection. Cancel the returned timer when bytes arrive, and when the connection closes.
+ */
 export function keepIdle(socket: Socket, clock: Clock, timeoutMs: number): Timer {
   let timer = clock.setTimer(Math.min(idleMinMs, timeoutMs), () => {
     for (const set of setsOf.get(socket) ?? []) set.add(socket);

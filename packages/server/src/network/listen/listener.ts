@@ -17,13 +17,13 @@ export type ListenerOptions = {
   readonly urls: readonly string[];
   /** The option that names the URLs, for error messages. */
   readonly option: string;
-  /** The member's listeners that are open already. An error names the one that has a port. Default: none. */
+  /** The member's listeners that are open already, so that an error can name the one with the port. Default: none. */
   readonly siblings?: readonly Listener[];
-  /** The most connections at a time for each port. A further one replaces an idle one, or is closed. */
+  /** The most concurrent connections per port. A further connection evicts an idle one, or else is closed. */
   readonly connectionsMax: number;
-  /** Closes connections that would take the last descriptors of the process. Default: none are kept. */
+  /** Closes connections that would take the last file descriptors of the process. Default: no reserve. */
   readonly reserve?: DescriptorReserve;
-  /** Makes TLS connections at `https://` and `unixs://` URLs. Default: there are none. */
+  /** Performs the TLS handshakes for `https://` and `unixs://` URLs. Required if there are such URLs. */
   readonly tls?: TlsAcceptor | null;
   readonly clock: Clock;
 };
@@ -31,8 +31,8 @@ export type ListenerOptions = {
 type Port = Binding & { readonly server: Server; readonly sockets: Set<Socket> };
 
 /**
- * Listens on one or more URLs. `open` takes the ports, so that a port in use is found before anything is written.
- * Connections wait until `serve` is called.
+ * Listens on one or more URLs. `open` binds the ports, so that a port in use is detected before the member writes
+ * anything. Connections wait until `serve` is called.
  */
 export class Listener {
   readonly #ports: readonly Port[];
@@ -80,7 +80,7 @@ export class Listener {
     return listener;
   }
 
-  /** Corrects the error about a port in use if the member itself uses it. Returns any other error unchanged. */
+  /** Rewords a `port-in-use` error if another listener of this member has the port. Returns other errors unchanged. */
   static #withSibling(error: unknown, wanted: Endpoint, { option, siblings = [] }: ListenerOptions): unknown {
     if (!(error instanceof ServerError) || error.code !== 'port-in-use') return error;
     for (const sibling of siblings) {
@@ -99,7 +99,7 @@ export class Listener {
     this.#tls = tls;
   }
 
-  /** The base URLs that it listens on, with the ports that the system chose. */
+  /** The base URLs of this listener, with the ports that the system chose. */
   get urls(): readonly string[] {
     const urls = this.#ports.flatMap(({ server, endpoints }) => {
       const bound = server.address();
@@ -111,7 +111,7 @@ export class Listener {
     return [...new Set(urls)];
   }
 
-  /** Passes all waiting and future connections to `accept`. A later call changes who gets the future ones. */
+  /** Passes all waiting and future connections to `accept`. A later call replaces `accept` for future connections. */
   serve(accept: (socket: Socket) => void): void {
     this.#accept = accept;
     this.#tls?.serve((socket) => {
@@ -123,7 +123,7 @@ export class Listener {
     for (const [socket, port] of waiting) this.#pass(socket, port);
   }
 
-  /** Refuses new connections. Open ones stay. */
+  /** Refuses new connections, and leaves existing connections open. */
   stopListening(): void {
     for (const { server } of this.#ports) {
       if (server.listening) server.close();
@@ -172,7 +172,7 @@ export class Listener {
     const endpoints = endpointsAt(port, socket.localAddress);
     const secure = endpoints.filter(({ address }) => address.isSecure);
     if (secure.length === 0 || secure.length === endpoints.length) {
-      // Only a connection that has ended has no address, and so no endpoint.
+      // No endpoint matches only if the connection has ended already, and so has no local address.
       if (endpoints.length === 0) socket.destroy();
       else this.#hand(socket, secure.length > 0);
       return;
@@ -199,7 +199,7 @@ async function listen(server: Server, { url, address }: Endpoint, option: string
   await new Promise<void>((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => reject(toServerError(error, url, option));
     server.once('error', fail);
-    // In a worker of node:cluster, the primary would otherwise deal out one port's connections to several members.
+    // Without `exclusive`, the primary of node:cluster would distribute one port's connections among several members.
     server.listen({ ...address, exclusive: true }, () => {
       server.off('error', fail);
       resolve();

@@ -5,7 +5,7 @@ import type { Clock, Logger } from '@quorate/replica';
 const intervalMs = 10_000;
 const linesMax = 10;
 
-/** Logs why callers were refused. Up to ten in ten seconds, because anybody can connect. */
+/** Logs why callers were refused. Logs at most ten lines in ten seconds, because anybody can connect. */
 export class RefusalLog {
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -32,6 +32,6 @@ export class RefusalLog {
 
 /** The address and port of the other side, for messages. */
 export function remoteOf({ remoteAddress, remotePort }: Socket): string {
-  // A Unix socket has no address, and neither has a closed one.
+  // Neither a Unix socket nor a closed socket has an address.
   return remoteAddress === undefined ? 'an unknown address' : `${remoteAddress}:${remotePort}`;
 }

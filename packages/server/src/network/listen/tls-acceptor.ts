@@ -17,11 +17,14 @@ export type TlsAcceptorOptions = {
   readonly credentials: CurrentCredentials;
   readonly security: TransportSecurity;
   readonly parameters: TlsParameters;
-  /** The protocols that can be spoken over the connections (ALPN), the preferred one first. */
+  /** The ALPN protocols to offer, the preferred one first. */
   readonly protocols: readonly string[];
-  /** Whether the common name in a caller's certificate is that of its user, also if no cluster secret has signed it. */
+  /**
+   * Whether the common name in any accepted certificate is the caller's user name. If false, that holds only for client
+   * certificates that a cluster secret has signed.
+   */
   readonly namesUsers: boolean;
-  /** Whether it refuses the certificates that a cluster secret has signed for clients. Default: false. */
+  /** Whether to refuse client certificates that a cluster secret has signed. Default: false. */
   readonly isForMembers?: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -29,22 +32,22 @@ export type TlsAcceptorOptions = {
 };
 
 export type HandshakeLimits = {
-  /** The time for one handshake, in milliseconds. */
+  /** The timeout of one handshake, in milliseconds. */
   readonly timeoutMs: number;
-  /** The most handshakes at a time. One address gets at most half of them. */
+  /** The most concurrent handshakes. One remote address gets at most half of them. */
   readonly underWayMax: number;
 };
 
 const defaultLimits: HandshakeLimits = { timeoutMs: 10_000, underWayMax: 1_024 };
 
 /**
- * Makes TLS connections of accepted ones, and passes on those whose callers have the right to connect. Uses changed
- * credentials at once, and then closes the connections whose certificates are revoked.
+ * Performs the TLS handshake on accepted connections, and passes on those whose callers may connect. Changed
+ * credentials take effect at once, and open connections whose certificates are now revoked are closed.
  */
 export class TlsAcceptor {
   readonly #options: TlsAcceptorOptions;
   readonly #server: Server;
-  /** The running handshakes: each raw socket by its ends. Node.js does not tell to which one a TLS socket belongs. */
+  /** The raw sockets of running handshakes, keyed by `endsOf`. Node.js does not expose a TLS socket's raw socket. */
   readonly #underWay = new Map<string, Socket>();
   readonly #shares: FairPool;
   readonly #open = new Set<TLSSocket>();
@@ -59,7 +62,7 @@ export class TlsAcceptor {
     this.#shares = new FairPool({ size: limits.underWayMax, connectionParts: 1, onShareUsed });
     this.#server = createServer({
       requestCert: security.authorities !== null,
-      // `#refusalOf` says why, which Node.js does not.
+      // `#refusalOf` refuses such callers instead, because Node.js would not report the reason.
       rejectUnauthorized: false,
       handshakeTimeout: limits.timeoutMs,
       ...(protocols.length === 0 ? {} : { ALPNProtocols: [...protocols] }),
@@ -67,13 +70,13 @@ export class TlsAcceptor {
     this.#server.on('secureConnection', (socket) => this.#secured(socket));
     this.#server.on('tlsClientError', (error, socket) => {
       options.logger.debug({ err: error }, 'a TLS handshake failed');
-      // Node.js leaves it open when the time is over.
+      // Node.js leaves the socket open after a handshake timeout.
       socket.destroy();
     });
     options.credentials.follow((credentials, before) => this.#use(credentials, before));
   }
 
-  /** Sets who gets the connections. */
+  /** Sets the callback that receives each connection after its handshake. */
   serve(accept: (socket: TLSSocket) => void): void {
     this.#serve = accept;
   }
@@ -110,7 +113,7 @@ export class TlsAcceptor {
     this.#serve(socket);
   }
 
-  /** Why the caller may not connect. If it may, null, and its name is remembered. */
+  /** Returns why the caller may not connect. Otherwise records its certified name, if any, and returns null. */
   #refusalOf(socket: TLSSocket): string | null {
     try {
       const certificate = socket.getPeerX509Certificate();
@@ -151,7 +154,7 @@ export class TlsAcceptor {
     const { own, authorities } = credentials;
     this.#server.setSecureContext(secureContextOptions(own, authorities, this.#options.parameters));
     const hasDropped = dropsSecret(before, credentials);
-    // These handshakes would still end with the earlier CAs.
+    // Running handshakes would still verify their callers against the earlier CAs.
     if (hasDropped) for (const socket of this.#underWay.values()) socket.destroy();
     for (const socket of this.#open) {
       if (hasDropped && roleBySecret(socket.getPeerX509Certificate(), credentials) === null) {
@@ -164,7 +167,7 @@ export class TlsAcceptor {
   }
 }
 
-/** The addresses and ports of both ends, which no other connection has. Null for a Unix socket. */
+/** The addresses and ports of both ends, which identify a connection. Null for a Unix socket. */
 function endsOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): string | null {
   if (remotePort === undefined) return null;
   return `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;

@@ -7,8 +7,8 @@ export type BackoffOptions = {
 };
 
 /**
- * Doubles the pause after each failure, up to a maximum, and shortens it at random by up to a half. So members that
- * lost a peer together do not reconnect at the same time.
+ * Exponential backoff with jitter. Doubles the pause after each failure, up to a maximum, and shortens it at random by
+ * up to a half. So members that lost a peer together do not reconnect at the same time.
  */
 export class Backoff {
   readonly #options: BackoffOptions;

@@ -5,12 +5,12 @@ import type { KnownClaim } from './claim-codec.ts';
 import { encodeHeader } from './frame.ts';
 import { encodeBatch } from './message-codec.ts';
 
-/** A frame of the type `batch`. Nobody may change its bytes. */
+/** A frame of the type `batch`. Its bytes are shared between connections, and must not be modified. */
 export type EncodedBatch = { readonly header: Uint8Array; readonly payload: Uint8Array };
 
 /**
- * Encodes the batches of a member for all its peers. A leader mostly sends the same entries to each follower, one after
- * the other, so they are copied and their checksum is computed only once.
+ * Encodes the batches of a member for all its peers, and caches the last batch. A leader usually sends the same entries
+ * to each follower in turn, so the entries are copied and checksummed only once.
  */
 export class BatchEncoder {
   readonly #payloadMaxBytes: number;
@@ -42,7 +42,7 @@ export class BatchEncoder {
   }
 }
 
-/** Sender and receiver are not encoded, because the connection tells them. */
+/** Whether two appends encode to the same bytes. Sender and receiver do not matter: the connection implies them. */
 function isSameAppend(one: StampedMessage, other: StampedMessage | undefined): boolean {
   return (
     one.type === 'append-request' &&

@@ -20,7 +20,7 @@ export function encodeCall(id: number, request: StampedRequest, known: KnownClai
   return wire.Call.encode({ id, request: requestToWire(request), history }).finish();
 }
 
-/** Bytes in what it returns are views of `payload`. Throws `MalformedFrame`. */
+/** The byte arrays in the result are views of `payload`. Throws `MalformedFrame`. */
 export function decodeCall(payload: Uint8Array, claims: ReceivedClaims = new ReceivedClaims()): ReceivedCall {
   return decodePayload('call', payload, (bytes) => {
     const { id, request: encoded, history: change } = wire.Call.decode(bytes);
@@ -37,7 +37,7 @@ export function encodeAnswer(id: number, answer: PeerAnswer): Uint8Array {
   return wire.Answer.encode({ id, response }).finish();
 }
 
-/** Bytes in what it returns are views of `payload`. Throws `MalformedFrame`. */
+/** The byte arrays in the result are views of `payload`. Throws `MalformedFrame`. */
 export function decodeAnswer(payload: Uint8Array): { readonly id: number; readonly answer: PeerAnswer } {
   return decodePayload('answer', payload, (bytes) => {
     const { id, response } = wire.Answer.decode(bytes);

@@ -1,14 +1,18 @@
 import type { HistoryClaim } from '@quorate/replica/internal';
 
 /*
- * Every message and call has its sender's claim. It changes at most once in a tick, and its lineage only with the leader. So a
- * connection carries each only when it differs from the last one. Both sides begin without one.
+ * Every message and call has its sender's `HistoryClaim`. The claim changes at most once per tick, and its lineage
+ * changes only with the leader. So a connection carries the claim, and the lineage in it, only when that differs from
+ * the last one sent. Both sides of a new connection begin without a claim.
  */
 
-/** The last claim that was sent on a connection, or null before the first. `nothing` if the receiver's release remembers none. */
+/**
+ * The last claim that was sent on a connection, or null before the first. `nothing` if the receiver's release does not
+ * remember claims, and so needs the whole claim in every message.
+ */
 export type KnownClaim = HistoryClaim | null | 'nothing';
 
-/** What must be sent of a claim after `last`. */
+/** The part of `claim` that must be sent to a receiver that already has `last`. Undefined if there is none. */
 export function changeOf(
   claim: HistoryClaim | undefined,
   last: HistoryClaim | null | undefined,
@@ -17,11 +21,11 @@ export function changeOf(
   return claim !== undefined && claim.lineage === last?.lineage ? { ...claim, lineage: undefined } : claim;
 }
 
-/** Completes the claims that arrive on one connection. */
+/** Reconstructs whole claims from the changes that arrive on one connection. */
 export class ReceivedClaims {
   #last: HistoryClaim | undefined;
 
-  /** Undefined if the sender's release makes no claims. */
+  /** Applies `change` to the last claim, and returns the result. Undefined if the sender's release sends no claims. */
   complete(change: HistoryClaim | undefined): HistoryClaim | undefined {
     if (change === undefined) return this.#last;
     const lineage = change.lineage ?? this.#last?.lineage;

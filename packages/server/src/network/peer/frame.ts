@@ -27,7 +27,7 @@ export type Frame = { readonly type: FrameType; readonly payload: Buffer };
 /** Four bytes of length, four of checksum, one of type. DESIGN.md has the diagram. */
 export const frameHeaderBytes = 9;
 
-/** The largest payload before the greeting is complete. A Hello fits, with the longest lineage. */
+/** The largest payload before the handshake is complete. A Hello with the longest lineage fits. */
 export const greetingMaxBytes = 48 * 1024;
 
 /** The largest payload. A batch with one entry of the largest configurable size fits. */
@@ -56,10 +56,13 @@ const typesByNumber: readonly (FrameType | undefined)[] = [
   'inquiry',
   'inquiry-reply',
 ];
-/** The checksum includes the type: it continues the checksum of the type's byte. */
+/** The checksum also covers the frame's type: its initial value is the checksum of the type byte. */
 const checksumSeeds: readonly number[] = typesByNumber.map((_, number) => crc32(Buffer.from([number])));
 
-/** On Node.js 22 and 24.0 to 24.14, `crc32` of an empty array without memory returns 0, whatever it continues. */
+/**
+ * Skips `crc32` for an empty payload. On Node.js 22 and 24.0 to 24.14, `crc32` of an empty array without backing memory
+ * returns 0, whatever the initial value is.
+ */
 function checksumOf(typeNumber: number, payload: Uint8Array): number {
   const seed = checksumSeeds[typeNumber] ?? 0;
   return payload.length === 0 ? seed : crc32(payload, seed);
@@ -73,7 +76,7 @@ export class MalformedFrame extends Error {
   override readonly name = 'MalformedFrame';
 }
 
-/** Decodes a payload, and turns what a decoder has against it into `MalformedFrame`. */
+/** Decodes a payload, and converts the decoder's errors about invalid input into `MalformedFrame`. */
 export function decodePayload<Content>(
   type: FrameType,
   payload: Uint8Array,
@@ -105,8 +108,8 @@ export function encodeFrame(type: FrameType, payload: Uint8Array): Buffer {
 }
 
 /**
- * Splits a stream of bytes into frames. A frame that arrives in one chunk is a view of it, and one that arrives in
- * several is copied once. Holds at most one frame and one chunk.
+ * Splits a stream of bytes into frames. A frame that arrives in one chunk is a view of that chunk. A frame that spans
+ * several chunks is copied once. Buffers at most one frame and one chunk.
  */
 export class FrameReader {
   /** The largest payload that is accepted from now on. */

@@ -37,7 +37,7 @@ export type SilenceOptions = {
   readonly silentIntervalsMax: number;
 };
 
-/** A socket that carries frames. Owns the socket and one timer; `close` or the end of the connection frees both. */
+/** A socket that carries frames. Owns the socket and one timer, and frees both when the connection closes or ends. */
 export class FramedSocket {
   readonly #socket: Socket;
   readonly #clock: Clock;
@@ -45,7 +45,7 @@ export class FramedSocket {
   readonly #reader = new FrameReader();
   #silenceTimer: Timer | null = null;
   #silentIntervals = 0;
-  /** The time of the ping that has no answer yet. */
+  /** When the unanswered ping was sent. */
   #pingedMs: number | null = null;
   readonly #probes = new Set<(alive: boolean) => void>();
   #ended = false;
@@ -75,8 +75,8 @@ export class FramedSocket {
 
   /**
    * Closes the connection if nothing is received for too long. The connecting side sends pings and the other side
-   * answers them, so each receives something in every interval. It counts intervals, not time, so that a process that
-   * was suspended does not blame the peer.
+   * answers them, so each side receives something in every interval. This method counts intervals, not elapsed time, so
+   * that a process that was suspended does not blame the peer.
    */
   watchSilence(options: SilenceOptions, sendPings: boolean): void {
     this.#silenceTimer = this.#clock.setTimer(options.pingIntervalMs, () => {

@@ -16,20 +16,21 @@ export type MemberIntroduction = {
   readonly self: MemberId;
   /** Only earlier releases and members without data use this URL to connect to this member. */
   readonly peerUrl: string;
-  /** The log index of its last committed configuration. */
+  /** The log index of the member's last committed configuration. */
   readonly asOf: LogIndex;
   /**
-   * Whether no peer can know yet that this member has run with this data directory. If a peer says that it has run
-   * before, that was with another directory. Read it when the reply has arrived, because it may have become false.
+   * Whether no peer can know yet that this member has run with this data directory. If a peer then says that the member
+   * has run before, the member ran with another directory. Call this after the reply has arrived, because the result
+   * may have become false since the Hello.
    */
   readonly isUnpublished: () => boolean;
-  /** The cluster version that a peer must understand. 0 while it was never raised. */
+  /** The cluster version that a peer must understand. 0 if the cluster version was never raised. */
   readonly requiredVersion: () => number;
   /** Default: timelines are not compared. */
   readonly history?: Pick<TimelineHandshake, 'claim' | 'summary'> | undefined;
 };
 
-/** The caller's id and its last configuration, from its Hello. */
+/** The caller's id and the log index of its last committed configuration, from its Hello. */
 export type Caller = { readonly id: bigint; readonly asOf: LogIndex };
 
 /** Why a caller was refused. */
@@ -44,9 +45,9 @@ export type Refusal =
   | 'unknown-sender'
   /** Another process with the caller's id is running. */
   | 'already-connected'
-  /** Nobody answers at the caller's known address, so its identity is not confirmed. */
+  /** Nobody answers at the caller's known address, so the caller's identity is not confirmed. */
   | 'unconfirmed'
-  /** The caller's certificate is for no member, or for another one than the claimed one. */
+  /** The caller's certificate is not for the member that the caller claims to be, or is for no member at all. */
   | 'foreign-certificate';
 
 /** The result of checking a Hello. */
@@ -55,7 +56,7 @@ export type CheckedHello =
   | { readonly accepted: false; readonly refusal: Refusal; readonly explanation: Wording };
 
 /**
- * A secret random number for one greeting. By it, the called member can ask the caller's known address whether the
+ * A secret random nonce for one Hello. The called member sends it to the caller's known address, to ask whether the
  * connection is genuine.
  */
 export function newGreeting(): bigint {
@@ -78,7 +79,7 @@ export function encodeHello(own: MemberIntroduction, to: MemberId, greeting: big
   }).finish();
 }
 
-/** The caller's last configuration and its URL, from a Hello that nobody checks. Throws `MalformedFrame`. */
+/** Reads the caller's configuration index and peer URL from a Hello, without checking it. Throws `MalformedFrame`. */
 export function claimsOfHello(payload: Uint8Array): Pick<MemberIntroduction, 'asOf' | 'peerUrl'> {
   return decodePayload('hello', payload, (bytes) => {
     const { configurationIndex, peerUrl } = wire.Hello.decode(bytes);
@@ -104,7 +105,7 @@ export function checkHello(
   if ((hello.clusterVersionMax ?? 0) < own.requiredVersion()) {
     return { accepted: false, refusal: 'too-old', explanation: explainOldPeer(own.requiredVersion()) };
   }
-  // The members of another timeline may have other ids, so this comes before all that is said about ids.
+  // The members of another timeline may have other ids, so check the timeline before the member ids.
   if (hello.history && own.history && areOfOtherTimelines(own.history.claim(), hello.history)) {
     return { accepted: false, refusal: 'other-history', explanation: explainOtherTimeline };
   }
@@ -148,9 +149,9 @@ export function encodeHelloReply(
   }).finish();
 }
 
-/** Why a peer has refused this member, or this member the peer. */
+/** Why a peer has refused this member, or why this member refuses the peer. */
 export type HelloRefusal = {
-  /** An explanation for people. */
+  /** A human-readable explanation. */
   readonly message: Wording;
   readonly reason:
     | { readonly kind: 'incompatible' }
@@ -158,7 +159,7 @@ export type HelloRefusal = {
     | { readonly kind: 'unconfirmed' }
     /** This member is not in the peer's last configuration, which is at this log index. */
     | { readonly kind: 'unknown-member'; readonly asOf: LogIndex }
-    /** The peer has the data of another timeline, which it describes. */
+    /** The peer has the data of another timeline. `summary` describes that data. */
     | { readonly kind: 'other-history'; readonly summary: string; readonly claim: HistoryClaim }
     /** The peer knows that this member has run before, with another data directory. */
     | { readonly kind: 'has-run-before' };
@@ -171,7 +172,8 @@ export function checkHelloReply(
   expected: MemberId,
 ): HelloRefusal | null {
   const reply = decodePayload('hello-reply', payload, (bytes) => wire.HelloReply.decode(bytes));
-  // This member may have learned its id since the Hello. The next attempt then gets the peer's summary.
+  // This member may have learned its history id since it sent the Hello. The reply then lacks the peer's summary, and
+  // the next attempt gets it.
   const isOfCluster = reply.clusterId === own.clusterId;
   if (
     isOfCluster &&
@@ -200,7 +202,10 @@ export function checkHelloReply(
   return { message, reason: { kind: 'unknown-member', asOf: toLogIndex(reply.configurationIndex) } };
 }
 
-/** Whether the member that has sent this valid reply remembers the last claim on a connection. Those that send a lineage do. */
+/**
+ * Whether the sender of this valid reply remembers the last claim on a connection. Every release that sends a lineage
+ * does.
+ */
 export function remembersClaims(reply: Uint8Array): boolean {
   return wire.HelloReply.decode(reply).history?.lineage !== undefined;
 }

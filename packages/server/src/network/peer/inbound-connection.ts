@@ -26,7 +26,7 @@ export type InboundConnectionOptions = {
   readonly limits: TransportLimits;
   /** Whether the caller is a peer. */
   readonly recognises: (caller: Caller) => boolean;
-  /** Says for whom the caller's certificate is, if that is not the member `from`. Null if it is. */
+  /** Null if the caller's certificate is for the member `from`. Otherwise describes whom the certificate is for. */
   readonly foreignCertificate: (from: MemberId) => string | null;
   /** Whether a member is known to have run before. */
   readonly hasRun: (member: MemberId) => boolean;
@@ -67,7 +67,7 @@ export class InboundConnection {
   #greetingTimer: Timer | null;
   #from: MemberId | null = null;
   #closed = false;
-  /** Whether the caller has sent a valid Hello or an inquiry. It may send only one. */
+  /** Whether the caller has sent a valid Hello or an inquiry. It may send only one such frame. */
   #hasGreeted = false;
 
   static accept(socket: Socket, options: InboundConnectionOptions): InboundConnection {
@@ -97,7 +97,7 @@ export class InboundConnection {
     this.#socket.probe(timeoutMs, answer);
   }
 
-  /** Whether the caller was accepted, and its certificate is no longer for the member that it is. */
+  /** Whether the caller was accepted, but its certificate no longer matches that member's peer URLs. */
   get hasForeignCertificate(): boolean {
     return this.#from !== null && this.#options.foreignCertificate(this.#from) !== null;
   }

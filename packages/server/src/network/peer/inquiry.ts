@@ -11,10 +11,10 @@ import { explainForeignCertificate, explainOldSelf, peerProtocolVersion } from '
 import { configurationFromWire, configurationToWire } from './message-codec.ts';
 import { type PeerLinks, whenConnected } from './peer-links.ts';
 
-/** `applicant` is the `memberId` with which the process answers inquiries meanwhile. */
+/** An admission request. `applicant` is the `memberId` with which the waiting process answers inquiries. */
 export type Application = Admission & { readonly applicant: MemberId };
 
-/** The answer to an application. Earlier releases give neither field. */
+/** The answer to an admission request. Earlier releases set neither field. */
 export type Verdict = { readonly admittedAs?: MemberId | undefined; readonly refusal?: string | undefined };
 
 /** A member's reply to an inquiry. */
@@ -23,8 +23,8 @@ export type ClusterDescription = Description &
     /** The member that replies. */
     readonly memberId: MemberId;
     /**
-     * Whether it has sent the greeting in question. Null if there was no question, or if its release does not know
-     * greetings.
+     * Whether the replying member has sent the greeting that the inquiry asks about. Null if the inquiry had no such
+     * question, or if the member's release does not support greetings.
      */
     readonly isOwnGreeting: boolean | null;
   };
@@ -48,7 +48,7 @@ function encodeInquiry(question: Question): Uint8Array {
 }
 
 export type Inquiry = {
-  /** Null if it only asks for the cluster. */
+  /** Null if the inquiry does not ask about a greeting. */
   readonly question: GreetingQuestion | null;
   /** The highest cluster version that the asking member understands. 0 if it announces none. */
   readonly versionMax: number;
@@ -75,7 +75,7 @@ export function decodeInquiry(payload: Uint8Array): Inquiry {
   });
 }
 
-/** The reply to a member that is too old for the cluster. Every release fails on it with a message about versions. */
+/** The reply to a member that is too old for the cluster. Every release rejects this reply with a version error. */
 export function encodeTooOld(requiredVersion: number): Uint8Array {
   return wire.InquiryReply.encode(
     wire.InquiryReply.create({ protocolVersion: requiredVersion, requiredVersion }),
@@ -149,14 +149,14 @@ export type InquiryOptions = {
   readonly signal: AbortSignal | undefined;
 };
 
-/** The asked member knows no member for which this one's certificate is. */
+/** This member's certificate matches no member that the asked member knows. */
 export class ForeignCertificate extends Error {
   override readonly name = 'ForeignCertificate';
 }
 
 /**
- * Asks the member at a peer URL for its cluster. Rejects with an Error that explains why there is no reply, after
- * `timeoutMs` at the latest, or when `signal` is aborted.
+ * Asks the member at a peer URL to describe its cluster. Rejects with an Error that explains why there is no reply,
+ * after `timeoutMs` at the latest, or when `signal` is aborted.
  */
 export async function inquire(
   url: string,

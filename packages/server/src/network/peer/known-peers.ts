@@ -2,23 +2,23 @@ import { type LoggedConfiguration, type LogIndex, type MemberId, noIndex } from 
 import type { Peer } from '@quorate/replica';
 
 /**
- * Knows where the other members are. Decision 0021 has the rule.
+ * Tracks the URLs of the other members. Decision 0021 has the rule.
  *
- * The log says where they are. Members may have been added, or have moved, while this one was away. So a member in the
- * log can tell of a later configuration. This counts in addition to the log, so that it cannot hide a member. It counts
- * until the log has that configuration, or until the member that has told it is no longer in the log.
+ * The URLs come from the log. But members may have been added, or have moved, while this member was offline. So a peer
+ * in the log can report a later configuration. A reported configuration only adds to the log, so that it cannot hide a
+ * member. It counts until the log has that configuration, or until the reporting peer is no longer in the log.
  */
 export class KnownPeers {
   readonly #self: bigint;
   readonly #initialUrls: readonly string[];
   #inLog: readonly Peer[] = [];
   #asOf: LogIndex = noIndex;
-  /** The later configurations, by the member in the log that has told each. */
+  /** The configurations that are later than the log, keyed by the peer that has reported each. */
   readonly #later = new Map<MemberId, LoggedConfiguration>();
-  /** The last URLs at which members were since this one started, and are no more. */
+  /** The most recent URLs that members have left since this member started. */
   readonly #formerUrls = new Set<string>();
 
-  /** `initialUrls` are URLs of members that may have been removed before this one started. */
+  /** `initialUrls` are URLs of members that may have been removed before this member started. */
   constructor(self: bigint, initialUrls: readonly string[]) {
     this.#self = self;
     this.#initialUrls = initialUrls;
@@ -41,7 +41,10 @@ export class KnownPeers {
     }
   }
 
-  /** A member in the log has told the latest configuration that it knows. Returns whether it is later than the log. */
+  /**
+   * Records the latest configuration that `teller` reports, if `teller` is in the log and the configuration is later
+   * than the log. Returns whether it was recorded.
+   */
   hear(teller: MemberId, told: LoggedConfiguration): boolean {
     const isLater = told.index > this.#asOf && this.#inLog.some(({ id }) => id === teller);
     if (isLater) this.#later.set(teller, told);
@@ -53,7 +56,7 @@ export class KnownPeers {
     return this.#inLog;
   }
 
-  /** All peers, each with the URLs in the log first. */
+  /** All peers, from the log and from reported configurations. Each peer's URLs from the log come first. */
   get all(): readonly Peer[] {
     const urlsById = new Map(this.#inLog.map(({ id, urls }) => [id, new Set(urls)]));
     for (const { configuration } of this.#later.values()) {
@@ -68,8 +71,8 @@ export class KnownPeers {
   }
 
   /**
-   * The URLs of all members that this one knows or has known. Only their owners may say anything. So a removed member
-   * hears that it was removed.
+   * The URLs of all members that this member knows or has known. Only callers with a certificate for one of these URLs
+   * may send a Hello. Former members are included, so that a removed member learns of its removal.
    */
   get everyUrl(): readonly string[] {
     return [...new Set([...this.#urls, ...this.#formerUrls, ...this.#initialUrls])];
@@ -80,7 +83,7 @@ export class KnownPeers {
   }
 }
 
-/** The most members, and the most URLs of each, that one member can tell of. No cluster has more. */
+/** The most members, and the most URLs per member, to take from a reported configuration. No cluster has more. */
 const toldMembersMax = 16;
 const toldUrlsMax = 4;
 

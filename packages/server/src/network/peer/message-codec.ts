@@ -17,8 +17,8 @@ import { changeOf, type KnownClaim, ReceivedClaims } from './claim-codec.ts';
 import { decodePayload, MalformedFrame } from './frame.ts';
 
 /**
- * Encodes messages from one member to another. The connection's Hello has named both. `known` is the claim that the receiver has, or `nothing`
- * if it needs one in every message.
+ * Encodes messages from one member to another. The connection's Hello has named both members. `known` is the claim that
+ * the receiver has already, or `nothing` if the receiver needs a claim in every message.
  */
 export function encodeBatch(messages: readonly StampedMessage[], known: KnownClaim = 'nothing'): Uint8Array {
   const encoded = messages.map((message, at): wire.Message => {

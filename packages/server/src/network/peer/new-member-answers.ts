@@ -10,9 +10,9 @@ import { defaultTransportLimits } from './transport-limits.ts';
 type NewMemberOptions = {
   /** The cluster that this member would bootstrap. */
   readonly clusterId: bigint;
-  /** Whether its directory has data, beside which others must not bootstrap a cluster. */
+  /** Whether this member's directory has data. If so, its peers must not bootstrap a cluster. */
   readonly hasData: boolean;
-  /** See `Description`. Default: it has no restored state. */
+  /** See `Description`. Default: this member has no restored state. */
   readonly restoredFrom?: readonly bigint[];
   readonly links: PeerLinks;
   readonly clock: Clock;
@@ -20,11 +20,11 @@ type NewMemberOptions = {
 
 const greetersMax = 16;
 
-/** Answers the inquiries of others while this member does not run yet. */
+/** Answers the inquiries of peers while this member is not running yet. */
 export class NewMemberAnswers implements Disposable {
-  /** Random, so that it tells this process from another one with the same configuration. */
+  /** A random id, which distinguishes this process from another process with the same configuration. */
   readonly id: MemberId = toMemberId(newGreeting() | 1n);
-  /** The peer URLs of running members that have greeted this one and hold the cluster secret. */
+  /** The peer URLs of running members that have sent a Hello to this member and hold the cluster secret. */
   readonly greeters: Set<string> = new Set();
   readonly #links: PeerLinks;
   readonly #clock: Clock;
@@ -48,14 +48,15 @@ export class NewMemberAnswers implements Disposable {
   }
 
   /**
-   * The latest configuration that a running member has when it greets this one. 0 if none does. Its cluster may have
-   * another id than the one that this member would bootstrap, because it was recovered or restored.
+   * The highest log index of a configuration that a running member has announced in a Hello, or 0 if there was none.
+   * That member's cluster may have been recovered or restored, so its id may differ from the id that this member would
+   * bootstrap.
    */
   get heardOf(): LogIndex {
     return this.#heardOf;
   }
 
-  /** Takes a connection to this member's peer address. Running members that greet this one must try again later. */
+  /** Accepts a connection to this member's peer address. A running member that sends a Hello must retry later. */
   accept(socket: Socket): void {
     if (this.#isClosed) {
       socket.destroy();

@@ -42,7 +42,7 @@ export type OutboundConnectionOptions = {
 
 /** A connection to a peer. Sends a Hello, and then batches and calls until the connection ends. */
 export class OutboundConnection {
-  /** With this number, the peer can ask whether this member has opened the connection. */
+  /** The nonce in the Hello. With it, the peer can ask this member whether it has opened the connection. */
   readonly greeting = newGreeting();
   readonly #options: OutboundConnectionOptions;
   readonly #socket: FramedSocket;
@@ -61,7 +61,7 @@ export class OutboundConnection {
       }),
     );
     connection.#socket.start();
-    // The greeting is a secret, which only the peer may get.
+    // The greeting is a secret, so with TLS it must not be sent before the handshake has verified the peer.
     whenConnected(socket, () => {
       connection.#socket.write('hello', encodeHello(options.own, options.peer, connection.greeting));
     });

@@ -43,7 +43,7 @@ export type PeerChannelOptions = {
   readonly turnedAway: (asOf: LogIndex) => void;
   /** The peer knows that this member has run before, with another data directory. */
   readonly knownBefore: () => void;
-  /** The peer has the data of another timeline, which it describes. */
+  /** The peer has the data of another timeline. `summary` describes that data. */
   readonly hasOtherTimeline: (summary: string, claim: HistoryClaim) => void;
   /** The peer has answered a call. */
   readonly answered: (id: number, answer: PeerAnswer) => void;
@@ -65,8 +65,8 @@ type State =
   | { readonly kind: 'closed' };
 
 /**
- * Sends messages to one peer: a bounded queue and one connection, which is opened again while the peer belongs to the
- * cluster. Owns the connection and the timer of the next attempt.
+ * Sends messages to one peer, through a bounded queue and one connection. Reconnects for as long as the peer belongs to
+ * the cluster. Owns the connection and the timer of the next attempt.
  */
 export class PeerChannel {
   /** The round-trip times of pings, in seconds. */
@@ -109,7 +109,7 @@ export class PeerChannel {
     return this.#options.name;
   }
 
-  /** Why the peer is not connected, for people. Null if it is. */
+  /** A human-readable reason why the peer is not connected. Null if it is connected. */
   get problem(): Wording | null {
     return this.isConnected ? null : this.#lastProblem;
   }
@@ -150,7 +150,7 @@ export class PeerChannel {
   }
 
   /**
-   * Queues a message for `flush`. Returns false if it is dropped, because the peer is not connected or reads too slowly.
+   * Queues a message for `flush`. Drops it and returns false if the peer is not connected or reads too slowly.
    */
   send(message: Message): boolean {
     if (this.#state.kind !== 'established' || !this.#queue.add(message)) {
@@ -160,7 +160,7 @@ export class PeerChannel {
     return true;
   }
 
-  /** Writes queued messages, as far as the peer reads. */
+  /** Writes queued messages until the queue is empty or the socket's buffer is too full. */
   flush(): void {
     const { bulkWindowBytes, urgentWindowBytes } = this.#options.limits;
     while (this.#state.kind === 'established' && !this.#queue.isEmpty) {
@@ -182,8 +182,9 @@ export class PeerChannel {
   }
 
   /**
-   * The peer has connected to this member, so it runs at its present URLs. Connects at once instead of waiting for the
-   * next attempt, and leaves a process that still answers at an earlier URL.
+   * Called when the peer has connected to this member, which shows that the peer runs at its current URLs. Connects at
+   * once instead of waiting for the next attempt. Closes a connection to a process that still answers at an earlier
+   * URL.
    */
   peerConnected(): void {
     const state = this.#state;
@@ -275,7 +276,7 @@ export class PeerChannel {
     }
   }
 
-  /** Logs that a peer is gone or refuses this member. Repeated failures have a lower level. */
+  /** Logs that a peer is gone or refuses this member. Most failed attempts to reconnect are logged at debug level. */
   #report(end: OutboundEnd, url: string, wasEstablished: boolean): void {
     const { logger, name } = this.#options;
     const explanation = explain(end);

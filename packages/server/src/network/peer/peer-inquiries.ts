@@ -11,7 +11,7 @@ export type PeerInquiriesOptions = {
   readonly history: Pick<TimelineHandshake, 'claim'> | undefined;
   readonly links: PeerLinks;
   readonly clock: Clock;
-  /** The time that a member has to answer, in milliseconds. */
+  /** How long a member has to answer, in milliseconds. */
   readonly timeoutMs: number;
 };
 
@@ -39,7 +39,7 @@ export class PeerInquiries {
     return firstTrue(answers);
   }
 
-  /** The latest committed configuration that each of the peers has. Those that do not answer with one are missing. */
+  /** Asks each peer for its latest committed configuration. Peers that do not report one are left out. */
   async latestConfigurations(peers: readonly Peer[]): Promise<ReadonlyMap<MemberId, LoggedConfiguration>> {
     const latest = new Map<MemberId, LoggedConfiguration>();
     const ask = async (id: MemberId, url: string): Promise<void> => {
@@ -56,7 +56,7 @@ export class PeerInquiries {
     this.#closing.abort();
   }
 
-  /** Null if no member of this cluster and timeline answers there. */
+  /** Resolves with null if no member of this cluster and timeline answers at `url`. */
   async #ask(url: string, question: GreetingQuestion | null): Promise<ClusterDescription | null> {
     const { links, clock, timeoutMs, clusterId, history } = this.#options;
     const { signal } = this.#closing;
@@ -71,7 +71,7 @@ export class PeerInquiries {
   }
 }
 
-/** Resolves with true as soon as an answer is true. Otherwise with false if one is false, and with null if none is. */
+/** Resolves with true as soon as any answer is true. Otherwise resolves with false if any is false, else with null. */
 async function firstTrue(answers: readonly Promise<boolean | null>[]): Promise<boolean | null> {
   const { promise, resolve } = Promise.withResolvers<true>();
   const all = Promise.all(

@@ -19,16 +19,16 @@ import { dropsSecret, roleBySecret } from '../tls/secret-holder.ts';
 import { secureContextOptions } from '../tls/secure-context.ts';
 import { isSecure } from '../tls/is-secure.ts';
 
-/** How members connect to each other, and how they know each other by their certificates. */
+/** How members connect to each other, and how they authenticate each other by certificate. */
 export interface PeerLinks {
   /** Connects to the member at a peer URL. The socket fails if somebody else answers there. */
   dial(url: string): Socket;
   /**
-   * Says for whom the caller's certificate is, if that is no member at these URLs. Null if it is one of them, or if
-   * members are not told apart by certificates.
+   * Checks the caller's certificate against peer URLs. Returns null if the certificate is for one of `urls`, or if
+   * members are not identified by certificates. Otherwise describes whom the certificate is for.
    */
   foreignCertificate(caller: Socket, urls: readonly string[]): string | null;
-  /** Whether the other side has shown the certificate of a member, signed by a cluster secret of this one. */
+  /** Whether the other side has presented a member certificate that a cluster secret of this member has signed. */
   holdsSecret(socket: Socket): boolean;
 }
 
@@ -72,7 +72,7 @@ export class PlainLinks implements PeerLinks {
   }
 }
 
-/** Connects by TLS to members whose URLs demand it. Closes the connection if the certificate of a member is revoked. */
+/** Connects over TLS to members with secure URLs. Closes a connection if the member's certificate is revoked. */
 export class SecureLinks implements PeerLinks {
   readonly #options: SecureLinksOptions;
   readonly #plain: PeerLinks;
@@ -106,12 +106,12 @@ export class SecureLinks implements PeerLinks {
       connectSecurely({
         ...targetOf(address),
         secureContext,
-        // Nobody can check certificates that members have made for themselves.
+        // A member with neither a certificate file nor a CA expects self-signed certificates, which cannot be verified.
         rejectUnauthorized: own !== null || authorities !== null,
         checkServerIdentity: () => this.#wrongIdentity(socket, url),
       }),
     );
-    // This listener comes first, so the caller's gets the explanation.
+    // This listener is registered first, so the caller's listener sees the error with the explanation attached.
     socket.once('error', (error: NodeJS.ErrnoException) => {
       const refusal = explainVerification(error.code ?? '', this.#options.credentials.value);
       if (refusal !== null) carryAdvice(error, advice`its certificate ${refusal}`);
@@ -134,7 +134,7 @@ export class SecureLinks implements PeerLinks {
     return roleBySecret(certificateOf(socket), this.#options.credentials.value) === 'member';
   }
 
-  /** What is wrong with the certificate of the member at this URL. */
+  /** Returns what is wrong with the certificate of the member at this URL, or undefined if it is accepted. */
   #wrongIdentity(socket: TLSSocket, url: string): Error | undefined {
     try {
       const certificate = certificateOf(socket);
@@ -154,19 +154,19 @@ export class SecureLinks implements PeerLinks {
 
 const certificates = new WeakMap<TLSSocket, X509Certificate | undefined>();
 
-/** The certificate of the other side. Node.js 22 and 24.0 give that of a server only once. */
+/** The other side's certificate. It is cached, because Node.js 22 and 24.0 return a server's certificate only once. */
 function certificateOf(socket: TLSSocket): X509Certificate | undefined {
   const certificate = certificates.get(socket) ?? socket.getPeerX509Certificate();
   certificates.set(socket, certificate);
   return certificate;
 }
 
-/** Calls `ready` when the socket is connected, and the other side has proved who it is. */
+/** Calls `ready` when the socket is connected and, with TLS, the handshake is complete. */
 export function whenConnected(socket: Socket, ready: () => void): void {
   socket.once(isSecure(socket) ? 'secureConnect' : 'connect', ready);
 }
 
-/** The address to connect to. A server with several certificates chooses by the name of its host. */
+/** The address to connect to. `servername` (SNI) lets a server with several certificates choose the right one. */
 function targetOf(address: NetworkAddress) {
   if ('path' in address) return { path: address.path };
   const { host, port } = address;

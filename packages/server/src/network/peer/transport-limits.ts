@@ -5,7 +5,7 @@ export type TransportLimits = {
   /** The largest queue to one peer. Messages beyond it are dropped and reported. */
   readonly queueMessagesMax: number;
   readonly queueMaxBytes: number;
-  /** The approximate size of frames with entries. They are written only while fewer bytes wait in the socket. */
+  /** The approximate size of frames with entries. Such frames are written only while the socket buffers fewer bytes. */
   readonly bulkWindowBytes: number;
   /**
    * Urgent messages and calls are not written while this many bytes wait in the socket, because the peer does not read.
@@ -18,11 +18,11 @@ export type TransportLimits = {
   readonly answerMaxBytes: number;
   /** While this many bytes of answers wait in the socket, further calls are refused. */
   readonly answerWindowBytes: number;
-  /** The time limit for connecting and for the greeting. */
+  /** The timeout for connecting and for the exchange of Hello and reply. */
   readonly greetingTimeoutMs: number;
   /** The most connections without a valid Hello. Beyond it, the oldest is closed. */
   readonly greetingsMax: number;
-  /** The most connections that claim to be the same member while that is being confirmed. */
+  /** The most connections that claim to be the same member and still await confirmation. */
   readonly unconfirmedMax: number;
   /** The time that a member has to answer an inquiry. */
   readonly inquiryTimeoutMs: number;
@@ -34,7 +34,7 @@ export type TransportLimits = {
   readonly silentIntervalsMax: number;
   readonly reconnectInitialMs: number;
   readonly reconnectMaxMs: number;
-  /** After a connection of this duration, the next pause before reconnecting is the initial one. */
+  /** A connection that has lasted this long resets the backoff for reconnecting. */
   readonly stableAfterMs: number;
   /** The pause after a refusal, which only an operator can resolve. */
   readonly refusedRetryMs: number;

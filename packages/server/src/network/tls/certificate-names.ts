@@ -4,14 +4,14 @@ import { namesHost } from '@quorate/protocol/internal';
 import { MalformedValue } from '../../configuration/configuration-error.ts';
 import { formatUrl, parseUrl } from '../../configuration/network-address.ts';
 
-/** The common name of whom the certificate is for. Of several, the last counts, as in Go. Null if it has none. */
+/** The common name of the certificate's subject, or null. If there are several, the last one counts, as in Go. */
 export function commonNameOf(certificate: X509Certificate): string | null {
   const names: unknown = certificate.toLegacyObject().subject?.CN;
   const name: unknown = Array.isArray(names) ? names.at(-1) : names;
   return typeof name === 'string' ? name : null;
 }
 
-/** The number that its CA has given to the certificate. It can be negative. */
+/** The certificate's serial number, which can be negative. */
 export function serialNumberOf({ serialNumber }: X509Certificate): bigint {
   return serialNumber.startsWith('-') ? -BigInt(`0x${serialNumber.slice(1)}`) : BigInt(`0x${serialNumber}`);
 }
@@ -28,8 +28,8 @@ export function isForHost(certificate: X509Certificate, host: string): boolean {
 
 /**
  * Whether the owner of the certificate may act as the member at this peer URL. Several members can run on one host. So
- * if the certificate names URLs, one of them must be this one. If it names only hosts, one of them must be that of the
- * URL, which is also enough for a member that has no `https://` URL yet.
+ * if the certificate names `https://` URLs, one of them must be `url`. If it names only hosts, one of them must be the
+ * host of `url`. A matching host is also enough for a member that has no `https://` URL yet.
  */
 export function isForPeerUrl(certificate: X509Certificate, url: string): boolean {
   const address = parseUrl(url);
@@ -38,7 +38,7 @@ export function isForPeerUrl(certificate: X509Certificate, url: string): boolean
   return 'host' in address && isForHost(certificate, address.host);
 }
 
-/** Describes whom a certificate is for, in messages. */
+/** Describes a certificate's subject and its alternative names, for messages. */
 export function describeCertificate(certificate: X509Certificate): string {
   const subject = certificate.subject?.replaceAll('\n', ', ') ?? 'nobody';
   const names = certificate.subjectAltName;
@@ -53,7 +53,7 @@ function secureUrlsOf({ subjectAltName = '' }: X509Certificate): readonly string
   return names.flatMap((name) => (name.startsWith('URI:https://') ? [normalized(name.slice(4))] : []));
 }
 
-/** The URL as members write it, or unchanged if it is none of a member. */
+/** Returns the URL in canonical form, or unchanged if it cannot be parsed as a member's URL. */
 function normalized(url: string): string {
   try {
     return formatUrl(parseUrl(url));

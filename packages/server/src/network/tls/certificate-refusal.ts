@@ -5,8 +5,8 @@ import { commonNameOf, isForHost, serialNumberOf } from './certificate-names.ts'
 import type { Credentials } from './credentials.ts';
 
 /**
- * Why a certificate is refused that a trusted CA has signed. Null if it is accepted. The text completes a
- * sentence that begins with "its certificate".
+ * Checks a certificate that a trusted CA has signed. Returns why it is refused, or null if it is accepted. The text
+ * completes a sentence that begins with "its certificate".
  */
 export function certificateRefusal(
   certificate: X509Certificate,
@@ -23,7 +23,7 @@ export function certificateRefusal(
   return null;
 }
 
-/** Whether the certificate, or one that was sent with it, is on the list. TLS limits their number. */
+/** Whether the certificate, or any certificate in the chain sent with it, is revoked. TLS limits the chain's length. */
 function isRevoked(certificate: X509Certificate, revoked: ReadonlySet<bigint>): boolean {
   let next: X509Certificate | undefined = certificate;
   while (next !== undefined) {
@@ -34,8 +34,9 @@ function isRevoked(certificate: X509Certificate, revoked: ReadonlySet<bigint>): 
 }
 
 /**
- * Explains an error of OpenSSL about the certificate of the other side. The text completes a sentence that begins with
- * "its certificate". Null if it is another error. A member with `secrets` has made no certificates, so it speaks of those.
+ * Explains an OpenSSL error code about the certificate of the other side. The text completes a sentence that begins
+ * with "its certificate". Returns null for any other error. If the member has `secrets`, the text for an untrusted
+ * certificate names those secrets instead of a CA, because the operator has made no certificates.
  */
 export function explainVerification(code: string, { secrets }: Pick<Credentials, 'secrets'>): string | null {
   const explanation = explanations.get(code) ?? null;

@@ -1,16 +1,17 @@
 import type { Socket } from 'node:net';
 
 /**
- * The names of clients that have shown a certificate, by the sockets of their connections. A JSON call comes
- * with its socket, and must not get this name. So the names for gRPC are apart.
+ * The names from the certificates of clients, by socket. A JSON call identifies its connection by the socket, and must
+ * not get the certified name. So `certifiedNameOf` reads a separate map, which is keyed by the gRPC or memcached
+ * connection.
  */
 const namesBySocket = new WeakMap<Socket, string>();
 const namesByConnection = new WeakMap<object, string>();
 
 /**
- * The common name in the client's certificate, if `client-cert-auth` is on and a CA in `trusted-ca-file` has
- * signed the certificate. Null for any other connection, and for JSON calls: a proxy may have opened such a connection for
- * somebody else.
+ * The common name in the client's certificate. A client has such a name if `client-cert-auth` is on and a CA in
+ * `trusted-ca-file` has signed the certificate, or if a cluster secret has signed it for a client. Null for any other
+ * connection. Also null for JSON calls, because a proxy may have opened their connection on behalf of somebody else.
  */
 export function certifiedNameOf(connection: object): string | null {
   return namesByConnection.get(connection) ?? null;
@@ -21,7 +22,7 @@ export function rememberCertifiedName(socket: Socket, name: string): void {
   namesBySocket.set(socket, name);
 }
 
-/** Gives the name of a socket to the gRPC connection over it. */
+/** Copies the certified name of a socket to the gRPC or memcached connection that runs over it. */
 export function carryCertifiedName(socket: Socket, connection: object): void {
   const name = namesBySocket.get(socket);
   if (name !== undefined) namesByConnection.set(connection, name);

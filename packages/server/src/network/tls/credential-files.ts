@@ -4,7 +4,7 @@ import { CredentialsError } from './credentials-error.ts';
 /** The content of files by their path. */
 export type FileContents = ReadonlyMap<string, Buffer>;
 
-/** The largest file in bytes. Only lists of revoked certificates can be long. */
+/** The maximum file size in bytes. Only certificate revocation lists can be large. */
 const fileMaxBytes = 16 * 1024 * 1024;
 
 /** Rejects with a CredentialsError that names the first file that cannot be read. */

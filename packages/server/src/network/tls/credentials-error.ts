@@ -1,4 +1,4 @@
-/** A file for TLS cannot be used. The message is one line that says which, why, and what to do. */
+/** A file for TLS cannot be used. The message is one line that names the file, the problem and the fix. */
 export class CredentialsError extends Error {
   override readonly name = 'CredentialsError';
 }

@@ -18,29 +18,29 @@ import { CredentialsError } from './credentials-error.ts';
 
 export const importCertificates = importOnce(async () => import('@quorate/certificates'));
 
-/** What a member needs to prove who it is, and to check others. */
+/** What a member needs to authenticate itself, and to verify the certificates of others. */
 export type Credentials = {
-  /** Its certificate, followed by those that lead to its CA. */
+  /** The member's key and certificate, followed by the intermediate certificates that lead to its CA. */
   readonly own: CertifiedKey;
-  /** The same for connections that it opens. */
+  /** Like `own`, for outbound connections. */
   readonly calling: CertifiedKey;
-  /** The certificates of the CAs for others, in PEM. Null: callers need no certificate. */
+  /** The certificates of the trusted CAs, in PEM. Null if callers need no certificate. */
   readonly authorities: string | null;
-  /** The cluster secrets, whose CAs are among `authorities`. The first one signs. */
+  /** The cluster secrets, whose CAs are among `authorities`. The first secret is the one that signs certificates. */
   readonly secrets: readonly SecretKey[];
   /** The serial numbers of revoked certificates. */
   readonly revoked: ReadonlySet<bigint>;
-  /** Until when the certificates in the files are valid. */
+  /** The validity periods of the certificates that were read from files. */
   readonly expiries: readonly Expiry[];
 };
 
-/** What is public of a cluster secret. */
+/** The public part of a cluster secret. */
 export type SecretKey = { readonly id: string; readonly publicKey: KeyObject };
 
-/** From when and until when the certificate in a file is valid, in milliseconds since 1970. */
+/** The validity period of the certificate in a file, in milliseconds since 1970. */
 export type Expiry = { readonly file: string; readonly fromMs: number; readonly untilMs: number };
 
-/** Something from a file that has certificates, and until when they are valid. */
+/** A value that was read from a certificate file, with its validity period. */
 export type Expiring<Value> = { readonly value: Value; readonly expiry: Expiry };
 
 /**
@@ -75,15 +75,15 @@ export function readPair(
   try {
     createSecureContext({ cert: pair.certificate, key: pair.key });
   } catch (error) {
-    // OpenSSL refuses short keys and old ways to sign.
+    // OpenSSL refuses short keys and obsolete signature algorithms.
     throw new CredentialsError(`the certificate in ${files.certificate} cannot be used: ${messageOf(error)}`);
   }
   return { value: pair, expiry };
 }
 
 /**
- * Reads the certificates of CAs. Throws a CredentialsError if they are malformed. One that has expired is no
- * error, because the file may have its successor, too.
+ * Reads the certificates of CAs. Throws a CredentialsError if they are malformed. An expired CA is not an error,
+ * because the file may also contain its successor.
  */
 export function readCas(file: string, contents: FileContents, logger: Logger): Expiring<string> {
   const { certificates, text } = readCertificates(file, contents);
@@ -94,7 +94,7 @@ export function readCas(file: string, contents: FileContents, logger: Logger): E
   return { value: text, expiry };
 }
 
-/** OpenSSL trusts a CA only if it also has the certificates of those above it, up to one that signed itself. */
+/** OpenSSL trusts a CA only if it also has the CA's whole chain, up to a self-signed root. */
 function checkRoots(file: string, certificates: readonly X509Certificate[], logger: Logger): void {
   const rootless = certificates.filter((each) => !certificates.some((other) => each.checkIssued(other)));
   if (!certificates.some((each) => each.checkIssued(each))) {
@@ -112,12 +112,12 @@ function addIssuer(certificate: X509Certificate | undefined): string {
   return `add that of ${onOneLine(issuer)}, which has signed that of ${onOneLine(subject)}`;
 }
 
-/** Reads a list of revoked certificates. Rejects with a CredentialsError if it is malformed. */
+/** Reads a certificate revocation list. Rejects with a CredentialsError if it is malformed. */
 export async function readRevocations(file: string, contents: FileContents): Promise<ReadonlySet<bigint>> {
   // Load the package here, because it takes time and most members do not need it.
   const { CertificateError, revokedSerialNumbers } = await importCertificates();
   const content = contentOf(file, contents);
-  // A long list in DER is not worth searching for text. It begins with the tag of a sequence, and a long length.
+  // Do not scan a long DER list for PEM blocks. Such a list begins with the SEQUENCE tag and a long-form length.
   const isDer = content[0] === 0x30 && (content[1] ?? 0) > 0x80;
   const blocks = isDer ? [] : blocksOf('a list', file, contents);
   try {
@@ -130,7 +130,7 @@ export async function readRevocations(file: string, contents: FileContents): Pro
   }
 }
 
-/** The certificates in a PEM file, at least one. `text` has exactly these, and is what OpenSSL gets. */
+/** The certificates in a PEM file, at least one. `text` contains only these certificates, and is passed to OpenSSL. */
 function readCertificates(
   file: string,
   contents: FileContents,

@@ -19,7 +19,7 @@ export const importSecretCredentials = importOnce(async () => import('./secret-c
 
 export type CurrentCredentialsOptions = {
   readonly security: TransportSecurity;
-  /** The certificate of a member that has none in a file. */
+  /** The certificate to use if the member has neither a certificate file nor a cluster secret. */
   readonly selfSigned: CertifiedKey | null;
   /** Default: there is no cluster secret. */
   readonly secret?: SecretUse;
@@ -28,13 +28,13 @@ export type CurrentCredentialsOptions = {
   readonly logger: Logger;
 };
 
-/** The time between two looks at the files, in milliseconds. */
+/** How often the files are checked for changes, in milliseconds. */
 const checkIntervalMs = 10_000;
 const dayMs = 24 * 60 * 60 * 1000;
 
 type CredentialsListener = (credentials: Credentials, before: Credentials) => void;
 
-/** What the credentials are made of. Each part is replaced alone. Null: there is no file for it. */
+/** The sources of the credentials. Each part is reloaded independently. A part is null if it is not configured. */
 type Parts = {
   readonly secret: SecretCredentials | null;
   readonly own: FileValue<Expiring<CertifiedKey>> | null;
@@ -44,7 +44,7 @@ type Parts = {
 };
 
 /**
- * The credentials in some files, as they are now. Reads the files every ten seconds, because certificates are replaced
+ * The current credentials from a set of files. Reloads the files every ten seconds, because certificates are rotated
  * while members run.
  */
 export class CurrentCredentials {
@@ -81,7 +81,7 @@ export class CurrentCredentials {
     use(this.#value, this.#value);
   }
 
-  /** Resolves when nothing is read any more. */
+  /** Stops reloading. Resolves when no file is being read any more. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
@@ -122,7 +122,7 @@ export class CurrentCredentials {
   }
 }
 
-/** From when on to warn: 30 days before the end, or when a quarter of the whole time is left if that is later. */
+/** When to begin warning: 30 days before the expiry, or when a quarter of the lifetime is left if that is later. */
 function warningMs({ fromMs, untilMs }: Expiry): number {
   return untilMs - Math.min(30 * dayMs, (untilMs - fromMs) / 4);
 }
@@ -137,7 +137,7 @@ async function openParts(options: CurrentCredentialsOptions): Promise<Parts> {
   const openPair = async (files: CertificateFiles): Promise<Parts['own']> =>
     open([files.certificate, files.key], (contents) => readPair(files, contents, clock.wallMs()));
   return {
-    // Load it here, because it takes time and many members do not need it.
+    // Load the module here, because loading takes time and many members do not need it.
     secret:
       secret === undefined
         ? null

@@ -5,21 +5,21 @@ import { CredentialsError } from './credentials-error.ts';
 
 export type FileValueOptions<Value> = {
   readonly files: readonly string[];
-  /** Makes the value. Throws a CredentialsError, or rejects with one, if the files cannot be used. */
+  /** Parses the files into the value. Throws or rejects with a CredentialsError if the files cannot be used. */
   readonly read: (contents: FileContents) => Value | Promise<Value>;
   readonly fileSystem: FileSystem;
   readonly logger: Logger;
 };
 
 /**
- * A value that is made of the content of some files, and made again when they change. The files may be links, and may be
- * replaced one after the other. While the new ones cannot be used, the value stays.
+ * A value that is parsed from some files, and reloaded when they change. The files may be symbolic links, and may be
+ * replaced one after the other. While the new files cannot be used, the old value is kept.
  */
 export class FileValue<Value> {
   readonly #options: FileValueOptions<Value>;
   #contents: FileContents;
   #value: Value;
-  /** What was wrong with the files at the last look, and how often in a row. */
+  /** The problem that the last check found, and how many consecutive checks have found it. */
   #problem: string | null = null;
   #sightings = 0;
 
@@ -39,7 +39,7 @@ export class FileValue<Value> {
     return this.#value;
   }
 
-  /** Looks at the files. Resolves with the paths of those whose new content is used. */
+  /** Reloads the value if the files have changed. Resolves with the paths whose new content is now in use. */
   async look(): Promise<readonly string[]> {
     const { files, read, fileSystem, logger } = this.#options;
     try {
@@ -58,7 +58,7 @@ export class FileValue<Value> {
     }
   }
 
-  /** Logs a problem when it is seen for the second time. Before, somebody may still be replacing the files. */
+  /** Logs a problem on the second check that finds it. At the first, somebody may still be replacing the files. */
   #report(problem: string): void {
     this.#sightings = problem === this.#problem ? this.#sightings + 1 : 1;
     this.#problem = problem;

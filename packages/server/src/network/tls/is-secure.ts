@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 
-/** `instanceof` would load TLS into members that do not use it. */
+/** Whether the socket uses TLS. `instanceof` would load `node:tls` even in members that do not use it. */
 export function isSecure(socket: Duplex): socket is TLSSocket {
   return 'encrypted' in socket;
 }

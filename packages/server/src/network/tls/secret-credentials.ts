@@ -33,7 +33,10 @@ type Issued = {
 
 const dayMs = 24 * 60 * 60 * 1000;
 const renewalIntervalMs = 30 * dayMs;
-/** The key never leaves a process that has the secret too. A short life would only let wrong clocks split the cluster. */
+/**
+ * The lifetime is long, because the certificate's key never leaves a process that also has the secret. A short lifetime
+ * would add no security, and would let wrong clocks partition the cluster.
+ */
 const lifetimeMs = 3_650 * dayMs;
 
 /** The certificate that a member signs for itself with the cluster secret, and the CAs of the secrets. */
@@ -63,7 +66,10 @@ export class SecretCredentials {
     return this.#value;
   }
 
-  /** The CAs of the secrets and of a file, as PEM. A secret's CA in the file does not count: it would outlast a rotation. */
+  /**
+   * Returns the CAs of the secrets and the CAs in `pem`, as PEM. A cluster secret's CA in `pem` is dropped, because it
+   * would stay trusted after a rotation of the secret.
+   */
   casWith(pem: string): string {
     const others = certificateBlocks(pemBlocks(pem)).filter(
       ({ text }) => !new X509Certificate(text).subject.includes(secretCaName),
@@ -71,7 +77,10 @@ export class SecretCredentials {
     return pemText(others) + this.#value.authorities;
   }
 
-  /** Signs a new certificate if the file has changed, or the renewal is due. Resolves with the names of what is new. */
+  /**
+   * Issues a new certificate if the secret's file has changed, or if the renewal is due. Resolves with what has
+   * changed, for the log.
+   */
   async look(): Promise<readonly string[]> {
     const changed = await this.#secrets.look();
     const isDue = this.#options.clock.wallMs() - this.#value.issuedMs >= renewalIntervalMs;
@@ -83,7 +92,7 @@ export class SecretCredentials {
   #issue(): Issued {
     const { identity, clock } = this.#options;
     const secrets = this.#secrets.value;
-    // A host without a battery starts in 1970.
+    // A host without a clock battery boots with the year 1970.
     const issuedMs = Math.max(clock.wallMs(), secrets[0].createdMs);
     const valid = { from: always.from, until: new Date(issuedMs + lifetimeMs) };
     return {

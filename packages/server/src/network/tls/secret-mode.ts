@@ -5,10 +5,10 @@ import type { SecretSource } from '../../configuration/transport-security.ts';
 
 const intervalMs = 10_000;
 
-/** Where Docker mounts secrets, and the dated folder in a volume of Kubernetes. */
+/** Matches Docker's mount point for secrets, and the timestamped folder in a Kubernetes volume. */
 const containerMount = /^\/run\/secrets\/|\/\.\.\d{4}_[\d_.]+\//;
 
-/** Warns while every user may read the file of the secret. Resolves with a function that stops it. */
+/** Warns while the secret's file is world-readable. Resolves with a function that stops the checks. */
 export async function watchSecretMode(
   source: SecretSource | undefined,
   clock: Clock,
@@ -18,7 +18,7 @@ export async function watchSecretMode(
   let checking: Promise<void> | undefined;
   let wasExposed = false;
   const check = async (file: string): Promise<void> => {
-    // The reader of the secret reports a file that is missing.
+    // Ignore errors: the code that reads the secret reports a missing file.
     const isNowExposed = await isExposed(file).catch(() => wasExposed);
     if (isNowExposed && !wasExposed) {
       logger.warn(
@@ -33,7 +33,7 @@ export async function watchSecretMode(
       checking = check(file);
     });
   };
-  // On Windows, the mode says nothing about who may read.
+  // On Windows, the file mode says nothing about who may read.
   if (source !== undefined && source.content === undefined && process.platform !== 'win32')
     await check(source.file);
   return async () => {
@@ -42,7 +42,10 @@ export async function watchSecretMode(
   };
 }
 
-/** A secret that is mounted into a container is readable by all by default, but only that container sees the mount. */
+/**
+ * Whether every user of the host can read the file. A secret that is mounted into a container is world-readable by
+ * default, but does not count as exposed, because only that container sees the mount.
+ */
 async function isExposed(file: string): Promise<boolean> {
   const path = await realpath(file);
   const [own, folder] = await Promise.all([stat(path), stat(dirname(path))]);

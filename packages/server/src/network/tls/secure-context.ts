@@ -5,11 +5,11 @@ import { openSslName } from '../../configuration/cipher-suites.ts';
 import type { TlsParameters } from '../../configuration/transport-security.ts';
 
 /**
- * The options of Node.js for TLS.
+ * The options for a TLS context of Node.js.
  *
- * Sessions are never resumed: every connection shows its certificate, so none outlives a revocation or a change of the
- * CA. Clients keep their connections, so this costs little. A client cannot ask for another handshake on the same
- * connection either, because a handshake costs the server more than the client.
+ * TLS sessions are never resumed. Every connection presents its certificate, so no TLS session outlives a revocation or
+ * a change of the CA. Clients keep their connections open, so this costs little. Renegotiation is disabled too, because
+ * a handshake costs the server more than the client.
  */
 export function secureContextOptions(
   { certificate, key }: CertifiedKey,
