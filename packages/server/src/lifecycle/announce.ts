@@ -5,7 +5,7 @@ import { isLocal, parseUrl } from '../configuration/network-address.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { Ports } from './ports.ts';
 
-/** These are etcd's messages. Scripts wait for them. */
+/** Logs that the member is ready, in etcd's words, because scripts wait for these messages. */
 export function announceReady(clientUrls: readonly string[], logger: Logger): void {
   logger.info({ clientUrls }, 'ready to serve client requests');
   for (const url of clientUrls) {

@@ -23,7 +23,7 @@ const filesOf = {
   lmdb: /^(data|lock)\.mdb$/,
   segments: /^(\d{10}\.segment|segments\.manifest(\.new)?)$/,
 } as const;
-/** Without this file the engine is empty. While the engine is closed, it has all the data. */
+/** The main file of each engine. Without it the engine is empty. While the engine is closed, it holds all the data. */
 const mainFileOf = { sqlite: 'store.sqlite', lmdb: 'data.mdb' } as const;
 type StoredEngine = keyof typeof filesOf;
 const engines = Object.keys(filesOf) as readonly StoredEngine[];
@@ -38,13 +38,14 @@ type Change = {
 };
 
 /**
- * Copies the state machine into the configured engine, if it changes from or to `segments`.
+ * Copies the state machine into the configured engine, if the engine changes from or to `segments`.
  *
- * After a crash at any point, every release finds each engine whole or empty. The copy grows in the folder of a defragmentation,
- * which earlier releases remove too. SQLite and LMDB then come and go with their main file. The many files of `segments` come and go
- * while the file `discard-segments` declares them void, which every release with that engine obeys.
+ * After a crash at any point, every release finds each engine either complete or empty. The copy is built in the folder
+ * that defragmentation uses, which earlier releases also clean up. A SQLite or LMDB copy then appears or disappears
+ * atomically with its main file. The many files of `segments` are moved or deleted while the marker file
+ * `discard-segments` declares them invalid. Every release with that engine obeys the marker.
  *
- * Rejects with an EngineError or a ServerError, which is `start-cancelled` if the signal ends the copy.
+ * Rejects with an EngineError or a ServerError, which is `start-cancelled` if the signal aborts the copy.
  */
 export async function changeEngine(
   wanted: ServerConfiguration['engine'],
@@ -116,7 +117,7 @@ async function adopt(engine: StoredEngine, draft: string, directory: string): Pr
     return;
   }
   const path = join(draft, mainFileOf[engine]);
-  // SQLite does not report it if it cannot copy its log into the file when it closes.
+  // SQLite reports no error if it cannot checkpoint its WAL into the database file when it closes.
   if (existsSync(`${path}-wal`))
     throw new EngineError('locked', `another program has ${path} open, or the disk is full`, { path });
   await syncFile(path);
@@ -128,10 +129,10 @@ async function discard(engine: StoredEngine, directory: string): Promise<void> {
   const removeFiles = async (): Promise<void> => {
     for (const name of await filesIn(directory, engine)) await rm(join(directory, name));
   };
-  // The process that has made the other copy may have crashed before its name was durable.
+  // The process that made the other copy may have crashed before that copy's directory entry was durable.
   syncDirectory(directory);
   if (engine === 'segments') return whileSegmentsAreVoid(directory, removeFiles);
-  // SQLite ignores a log without its database, but would open a database without its log.
+  // Delete the main file first. SQLite ignores a WAL without its database, but would open a database without its WAL.
   await rm(join(directory, mainFileOf[engine]), { force: true });
   syncDirectory(directory);
   await removeFiles();
@@ -149,8 +150,9 @@ async function whileSegmentsAreVoid(directory: string, work: () => Promise<void>
 }
 
 /**
- * Removes the engines that a file `discard-ENGINE` declares void. Only release 0.5.0 marks SQLite and LMDB so. Earlier releases
- * ignore the mark, so such a copy may have got writes that exist nowhere else. It is then kept, but not used, as it may lack keys.
+ * Removes each engine that a marker file `discard-ENGINE` declares invalid. Only release 0.5.0 writes such markers for
+ * SQLite and LMDB. Earlier releases ignore the marker, so a marked copy may have received writes that exist nowhere
+ * else. Such a copy is quarantined: it is kept, but not used, because it may lack keys.
  */
 async function discardMarked(directory: string, logger: Logger): Promise<void> {
   const markerOf = (engine: StoredEngine): string => join(directory, `discard-${engine}`);
@@ -179,13 +181,13 @@ async function filesIn(directory: string, engine: StoredEngine): Promise<string[
   return (await readdir(directory)).filter((name) => filesOf[engine].test(name));
 }
 
-/** The applied index of an engine. It does not create one that has no files. */
+/** The applied index of an engine. Returns 0 for an engine without files, and does not create them. */
 async function indexIn(name: StoredEngine, directory: string): Promise<number> {
   if ((await filesIn(directory, name)).length === 0) return 0;
   return withEngine(name, directory, ownerOf(directory), async (engine) => appliedIndexIn(engine));
 }
 
-/** `directory` is the `state` of a data directory. */
+/** `directory` is the folder `state` in a data directory. */
 function ownerOf(directory: string): StoreOwner | null {
   return StoreOwner.of(dirname(directory));
 }

@@ -74,8 +74,8 @@ export type MemberHost = JoiningHooks & {
 };
 
 /**
- * Opens the member that the configuration describes. `initialMembers` returns the configuration with the initial members,
- * which may need DNS. It is called only if the member has no log yet, or two names for its peer URL.
+ * Opens the member that the configuration describes. `initialMembers` returns the configuration with the initial
+ * members, which may need DNS. It is called only if the member has no log yet, or has an alias for its peer URL.
  * Rejects like `openMember`, or with a ServerError.
  */
 export async function openConfiguredMember(
@@ -149,7 +149,10 @@ async function identityOf(
   });
 }
 
-/** A restored state may take minutes to load. Initial members without data must meanwhile hear that it is coming. */
+/**
+ * Tells peers about this member's restored state while the member opens. That state may take minutes to load, and
+ * initial members without data must learn meanwhile that it exists.
+ */
 async function announceRestore(
   { dataDir }: ServerConfiguration,
   host: MemberHost,
@@ -221,7 +224,10 @@ async function openStore(
   }
 }
 
-/** Only the client of an embedded member without peers grants ownership leases. Any other member may inherit some, with the file. */
+/**
+ * Creates the renewal file only for an embedded member without peers, because only the client of such a member grants
+ * ownership leases. Any other member may inherit such leases, together with the file.
+ */
 async function openRenewalFile(
   { listenPeerUrls }: ServerConfiguration,
   directory: string,
@@ -282,7 +288,7 @@ function raftOptions(
 ) {
   const electionTimeoutTicks = Math.ceil(electionTimeout / heartbeatInterval);
   const options = productionRaftOptions({ electionTimeoutTicks, reads, replication });
-  // What is in flight must fit into the queue to a peer, which would drop the rest.
+  // The bytes in flight must fit into the send queue to a peer, which would drop the excess.
   const inflightMaxBytes = Math.min(options.replication.inflightMaxBytes, Math.floor(bytes.replication / 2));
   return {
     ...options,
@@ -295,7 +301,7 @@ function healthOptions({ electionTimeoutMin, leaderPriority = 0 }: ServerConfigu
   return { leaderPriority, ...(electionTimeoutMin !== undefined && { silenceMinMs: electionTimeoutMin }) };
 }
 
-/** Most of the log is applied already at a start. What is needed beyond this is read from the disk. */
+/** This cache can be small, because most of the log is already applied at startup. The rest is read from the disk. */
 const recoveredCacheMaxBytes = 2 * 1024 * 1024;
 
 /** A replaced version takes 16 to 128 bytes of the index, so the history gets at most a quarter of the memory. */

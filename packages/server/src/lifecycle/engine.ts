@@ -28,7 +28,8 @@ export async function openEngine(
     case 'segments': {
       const { SegmentEngine } = await importSegments();
       const opened = SegmentEngine.open({ directory, ...options });
-      // With a manifest from the start, a missing one is damage. After a failure, `close` rejects with it.
+      // Sync to write the manifest at once, so that a missing manifest always means damage. If the sync fails, `close`
+      // rejects with that error.
       await opened.sync().catch(async () => opened.close());
       return opened;
     }

@@ -7,8 +7,9 @@ import { hasUnfinishedRestore } from '@quorate/storage/internal';
 const scratchName = new RegExp(`^${scratchPrefix}[a-zA-Z\\d]{6}$`);
 
 /**
- * Deletes the scratch folders that a killed restore has left in a data directory, so that it can be repeated. `DataDirectory.create`
- * deletes the rest. It does not touch the directory of a member, or one that another process uses: the restore then refuses those.
+ * Deletes the scratch folders that a killed restore has left in a data directory, so that the restore can be repeated.
+ * `DataDirectory.create` deletes the remaining files. Does not touch a directory that belongs to a member, or that
+ * another process uses: the restore then refuses such a directory.
  */
 export async function clearKilledRestore(fileSystem: FileSystem, dataDir: string): Promise<void> {
   if (!(await hasUnfinishedRestore(fileSystem, dataDir))) return;
@@ -21,7 +22,7 @@ export async function clearKilledRestore(fileSystem: FileSystem, dataDir: string
   }
 }
 
-/** The caller holds the lock of the directory. */
+/** The caller must hold the lock of the directory. */
 export async function removeScratchFolders(dataDir: string): Promise<void> {
   for (const name of await readdir(dataDir)) {
     if (scratchName.test(name)) await rm(join(dataDir, name), { recursive: true, force: true });

@@ -2,7 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Replica } from '@quorate/replica';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 
-/** Records what `restartAlone` and `refuseLoneStart` must know at the next start. Call it before others can be added. */
+/**
+ * Records what `restartAlone` and `refuseLoneStart` must know at the next start. Call this before other members can be
+ * added.
+ */
 export async function recordStart(replica: Replica, configuration: ServerConfiguration): Promise<void> {
   const { name, initialCluster, discovery, forceNewCluster: wasForced } = configuration;
   const { identity } = replica.directory;

@@ -11,14 +11,14 @@ export const importGuardBackups = importOnce(async () => import('./backup/guard-
 export const importMemberBackup = importOnce(async () => import('./backup/member-backup.ts'));
 
 /**
- * Loads the modules that a start with this configuration imports late. A process that may take over calls it early, because a
- * deployment can remove or replace the installed files while the process runs. Never rejects: if a module is missing, the start
- * that needs it reports that.
+ * Preloads the modules that a start with this configuration imports lazily. A process that may take over as host calls
+ * this early, because a deployment can remove or replace the installed files while the process runs. Never rejects: a
+ * missing module is reported by the start that needs it.
  */
 export async function loadStartCode(configuration: ServerConfiguration): Promise<void> {
   const { engine, continuousBackup, backupDir, clientSecurity, peerSecurity } = configuration;
   await Promise.allSettled([
-    // A start also opens the engine of the previous host, to move its data.
+    // A start also opens the engine that the previous host used, to migrate its data.
     importSqlite(),
     importSegments(),
     (engine === 'lmdb' || (engine === 'segments' && existsSync(`${configuration.dataDir}/state/data.mdb`))) &&

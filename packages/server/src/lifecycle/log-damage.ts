@@ -3,9 +3,10 @@ import { DataDirectory, type FileSystem, StorageError } from '@quorate/storage';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 
 /**
- * Adds to the error of a damaged log the commands that replace the member. A damaged log is not repaired: it may lack
- * votes and acknowledged entries, and a member that continues without them could break the cluster's guarantees
- * (docs/decisions/0011). Returns any other error unchanged.
+ * If `error` reports a damaged log, adds the commands that replace the member. Returns any other error unchanged.
+ *
+ * A damaged log is not repaired. It may lack votes and acknowledged entries, and a member that continues without them
+ * could break the cluster's guarantees (docs/decisions/0011).
  */
 export async function withReplacement(
   error: unknown,

@@ -4,7 +4,10 @@ import type { Identity } from '@quorate/storage';
 import { restoredClusterId } from '../configuration/cluster-identity.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 
-/** Chooses the id and the bump of a restored cluster. Only a continuous backup shows earlier restores. */
+/**
+ * Chooses the cluster id and the revision bump of a restored cluster. Earlier restores are taken into account only if
+ * the source is a continuous backup, because no other source records them.
+ */
 export function planCluster(
   source: Source,
   initialMember: Pick<ServerConfiguration, 'clusterId' | 'members'>,
@@ -29,7 +32,7 @@ export function planCluster(
   });
 }
 
-/** What a restored member keeps for the record in its backup. */
+/** The origin that a restored member stores in its identity, so that it can record the restore in its backup. */
 export function originOf(
   { clusterId: sourceId }: Source,
   { bumpRevision, replaces }: RestorePlan,

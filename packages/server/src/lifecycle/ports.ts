@@ -8,11 +8,11 @@ import { Listener } from '../network/listen/listener.ts';
 import type { MemberSecurity } from '../network/member-security.ts';
 import { descriptorLimit } from '../platform/descriptor-limit.ts';
 
-/** The most connections to each URL of these options. */
+/** The most connections per port, by the option that has the URLs. */
 const connectionMaxima: Readonly<Record<string, number>> = { listenPeerUrls: 1_024, listenMetricsUrls: 128 };
 /** How many connections of these options may use the reserve of file descriptors. Clients get none of it. */
 const reserveShares: Readonly<Record<string, number>> = { listenPeerUrls: 24, listenMetricsUrls: 4 };
-/** The time that connections have to end by themselves when the server closes, in milliseconds. */
+/** How long connections may take to end by themselves when the server closes, in milliseconds. */
 const closeGraceMs = 2_000;
 
 /** The listeners of a member, by the option that has their URLs. */
@@ -25,7 +25,7 @@ type PortsHost = {
   readonly budget: MemoryBudget;
 };
 
-/** Listens on all URLs of the member, until `parts` is closed. Whoever connects waits until the listener serves. */
+/** Listens on all URLs of the member, until `parts` is closed. Connections wait until their listener's `serve`. */
 export async function takePorts(
   configuration: ServerConfiguration,
   { security, clock, logger, budget }: PortsHost,

@@ -13,9 +13,9 @@ import { withReplacement } from './log-damage.ts';
 import { restartAlone } from './recovery/restart-alone.ts';
 
 /**
- * Does what must happen to the data directory before the member opens it. Every refusal comes before the first change,
- * except that an interrupted replacement is completed first.
- * `loss` is why the last start could not use the data. Rejects with a ServerError or a StorageError.
+ * Prepares the data directory before the member opens it. Every check that can refuse the start runs before the first
+ * change to the directory, except that an interrupted replacement is completed first. `loss` is why the last start
+ * could not use the data. Rejects with a ServerError or a StorageError.
  */
 export async function prepareData(
   configuration: ServerConfiguration,
@@ -27,14 +27,14 @@ export async function prepareData(
   if (loss !== null) return replaceMember(loss, { ...host, configuration: await initialMembers() });
   const options = { ...host, configuration };
   const { segmentMaxBytes } = logSizes(configuration);
-  // The request was the old owner's, and must not bring the successor back after a removal.
+  // The replacement request belonged to the old member. It must not make the successor rejoin after a removal.
   if (await finishReplacement({ ...host, path: configuration.dataDir, segmentMaxBytes }))
     forgetReplacementRequest(configuration.dataDir, host.logger);
   await discardFalseStart(options);
   const found = await DataDirectory.identityOf(host.fileSystem, configuration.dataDir);
   if (found === null) return;
   const known = configuration.peerUrlAlias === undefined ? configuration : await initialMembers();
-  // Opening refuses the directory of another member, and names the difference.
+  // The directory belongs to another member. Opening it fails later, with an error that names the difference.
   if ((await memberIdentity(known, found, async () => null)) !== found) return;
   await refuseLoneStart(found, { ...options, initialMembers }).catch(async (error: unknown) => {
     throw await withReplacement(error, configuration, host.fileSystem);

@@ -6,24 +6,25 @@ import { isStateDamage, type Logger, type ReplicaStatus } from '@quorate/replica
 import type { Loss } from './joining/replace-member.ts';
 import type { RunningServer } from './running-server.ts';
 
-/** After this time without damage, in milliseconds, the number of repairs starts from 0 again. */
+/** After this time without damage, in milliseconds, the count of repairs is reset. */
 const stableAfterMs = 60_000;
 const repairsMax = 3;
 
-/** Starts the member, after a `loss` as a new one. Aborting the signal cancels the start. */
+/** Starts the member. After a `loss`, starts a new member in its place. Aborting the signal cancels the start. */
 type Start = (signal: AbortSignal | undefined, loss: Loss | null) => Promise<RunningServer>;
 
 export type RepairingServerOptions = {
   readonly logger: Logger;
   /** Cancels the first start when aborted. It does not affect repairs, which `close` cancels. */
   readonly signal?: AbortSignal | undefined;
-  /** The loss behind a failure, if a new member is to take the place of this one. Default: never. */
+  /** Returns the loss that caused a failure if a new member should replace this one, else null. Default: never. */
   readonly lossOf?: (failure: Error) => Loss | null;
 };
 
 /**
- * A server that restarts its member when the state machine is damaged. The restart rebuilds it from the log and from
- * other members. A member whose log is unusable may restart as a new one. Clients lose their connections meanwhile.
+ * A server that restarts its member when the state machine is damaged. The restart rebuilds the state machine from the
+ * log and from other members. A member whose log is unusable may restart as a new member. Clients lose their
+ * connections during a restart.
  */
 export class RepairingServer implements RunningServer {
   readonly ready: Promise<void>;
@@ -121,7 +122,10 @@ export class RepairingServer implements RunningServer {
     }
   }
 
-  /** A damaged member may fail to close. The repair goes on, because the restart fails if it needs what is still open. */
+  /**
+   * A damaged member may fail to close. The repair continues anyway: if the restart needs a resource that is still
+   * open, the restart fails.
+   */
   async #closeDamaged(): Promise<void> {
     try {
       await this.#server.close();

@@ -29,9 +29,9 @@ import { originOf, planCluster } from './plan-cluster.ts';
 
 export type RestoredBackup = SnapshotSummary & {
   readonly clusterId: bigint;
-  /** The bump that was used, if earlier restores needed more than the requested one. */
+  /** The revision bump that was used. Set only if earlier restores required more than the requested bump. */
   readonly raisedBump?: number;
-  /** What the file had, if it is one of etcd. */
+  /** What the source contained. Set only if the source is from etcd. */
   readonly etcd?: EtcdSummary;
 };
 
@@ -52,9 +52,9 @@ type Restoration = {
 const restoredAt = { index: toLogIndex(1), term: toTerm(1) };
 
 /**
- * Creates the data directory with which the member of `configuration` bootstraps a new cluster that has the state of `source`.
- * Rejects with the error of the source, or a ConfigurationError, ServerError, StorageError or SnapshotError, and then leaves
- * no data behind.
+ * Creates the data directory from which the configured member bootstraps a new cluster with the state of `source`.
+ * Rejects with the error of the source, or a ConfigurationError, ServerError, StorageError or SnapshotError, and then
+ * leaves no data behind.
  */
 export async function restore(
   source: Source,
@@ -84,7 +84,7 @@ export async function restore(
     await clearKilledRestore(host.fileSystem, dataDir);
     return await createDirectory(source, { ...initialMember, dataDir }, { ...options, ...host });
   } catch (error) {
-    // The state of a moment may have been built in the directory.
+    // A point-in-time restore may have built its scratch state in the directory.
     if (source.kind === 'moment') await source[Symbol.asyncDispose]();
     // A directory that is locked belongs to another process.
     const isLocked = error instanceof StorageError && error.code === 'locked';
@@ -94,8 +94,8 @@ export async function restore(
 }
 
 /**
- * The part of `restore` that works on any file system. The directory gets the log of a new cluster, and a snapshot as the
- * state after its first entry. The first start loads it into the member's engine.
+ * The part of `restore` that works on any file system. Writes the log of a new cluster, and a snapshot that holds the
+ * state after the log's first entry. The first start loads that snapshot into the member's engine.
  */
 export async function createDirectory(
   source: Source,
@@ -147,7 +147,7 @@ async function writeSnapshot(
   directory: string,
   header: SnapshotHeader,
 ): Promise<SnapshotSummary> {
-  // What comes from etcd is checked, and is already the content of a new cluster.
+  // Content from etcd has been checked, and already has the form that a new cluster needs.
   const known = source.kind === 'etcd' && bumpRevision === 0 ? source.etcd.contentSummary : null;
   const snapshots = await SnapshotDirectory.open(fileSystem, directory);
   const writer = await snapshots.create(header);
@@ -177,7 +177,7 @@ async function summarizeWritten(fileSystem: FileSystem, directory: string): Prom
   }
 }
 
-/** Removes the lock file and the empty folders that a failed restoration leaves, unless there is anything else. */
+/** Removes the directory after a failed restore, if it contains only the lock file and empty folders. */
 async function removeVacant(dataDir: string): Promise<void> {
   const entries = await readdir(dataDir, { recursive: true, withFileTypes: true });
   if (entries.every((entry) => entry.isDirectory() || entry.name === 'lock'))

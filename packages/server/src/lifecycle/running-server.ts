@@ -4,7 +4,7 @@ import type { PeerConnection } from '../network/peer/tcp-peer-transport.ts';
 
 /** A running member. */
 export type RunningServer = {
-  /** The base URLs on which it listens for clients. */
+  /** The base URLs on which the member listens for clients. */
   readonly clientUrls: readonly string[];
   /** The base URLs that serve only metrics and health. */
   readonly metricsUrls: readonly string[];
@@ -12,12 +12,13 @@ export type RunningServer = {
   readonly memcachedUrls: readonly string[];
   readonly peerUrls: readonly string[];
   /**
-   * Resolves when the member has reached a majority, has caught up, and has the role for which it was added. Stays pending
-   * if the member stops first.
+   * Resolves when the member has reached a majority, has caught up, and has the role for which it was added. Stays
+   * pending if the member stops first.
    */
   readonly ready: Promise<void>;
   /**
-   * Resolves if the member has stopped because its disk failed or an invariant is broken. Close it then. Never rejects.
+   * Resolves with the error if the member has stopped because its disk failed or an invariant is broken. Call `close`
+   * then. Never rejects.
    */
   readonly failed: Promise<Error>;
   /** The methods of the API by path, for clients in the same process. */
@@ -25,10 +26,10 @@ export type RunningServer = {
   status(): ReplicaStatus;
   /** @internal The answer to `/metrics`. */
   readMetrics(): Promise<string>;
-  /** The other members, as far as this one knows them, and why it cannot reach them. */
+  /** The peers that this member knows. `problem` says why a peer is unreachable, and is null if it is connected. */
   peers(): readonly Pick<PeerConnection, 'id' | 'name' | 'urls' | 'problem'>[];
   /**
-   * Refuses new calls, lets the running ones end, and closes the member, its log, its data and all connections.
+   * Refuses new calls, waits for running calls to end, and closes the member, its log, its data and all connections.
    * Idempotent.
    */
   close(): Promise<void>;

@@ -20,13 +20,13 @@ export type BackupScheduleOptions = {
 
 /** A failed backup is retried after this time, or after the interval if that is shorter. */
 const retryMs = 60_000;
-/** Work that takes this long is logged, because a mount that hangs gives no error. */
+/** A backup that takes this long causes a warning, because a hanging mount gives no error. */
 const overdueMs = 60_000;
 const stopMaxMs = 2000;
 
 /**
- * Saves a backup of one member each interval, and removes the oldest ones beyond `keep`. After a restart, the next one
- * is due an interval after the newest file. A failure is logged, and never removes an older backup.
+ * Saves a backup of one member each interval, and removes the oldest backups beyond `keep`. After a restart, the next
+ * backup is due one interval after the newest file. A failure is logged, and never removes an older backup.
  */
 export class BackupSchedule {
   readonly #options: BackupScheduleOptions;
@@ -48,7 +48,7 @@ export class BackupSchedule {
     );
   }
 
-  /** Abandons a running backup. Resolves when nothing runs any more, or after two seconds if the directory hangs. */
+  /** Aborts a running backup. Resolves when all work has stopped, or after two seconds if the directory hangs. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
@@ -157,7 +157,7 @@ function fileName(name: string, wallMs: number): string {
   return `${name}-${time.replaceAll(/[-:]/g, '')}.snapshot`;
 }
 
-/** When the member `name` saved a file. Null if its schedule has not named it. */
+/** The time in the name of a backup file. Null if the name is not one that the schedule of the member `name` gives. */
 export function madeAt(name: string, file: string): number | null {
   if (!file.startsWith(`${name}-`)) return null;
   const stamp = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.snapshot$/.exec(file.slice(name.length + 1));

@@ -4,14 +4,14 @@ import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Clock } from '@quorate/replica';
 
 const pauseMinMs = 10_000;
-/** S3 lists 1,000 names a request, so a large backup costs one request a minute on average. */
+/** S3 lists 1,000 names per request, so a large backup costs one request per minute on average. */
 const pausePerNameMs = 60;
-/** The folder of a cluster. Other folders at the backup's URL are not entered. */
+/** Matches the folder of a cluster. Other folders at the backup's URL are not listed. */
 const clusterFolder = /^[0-9a-f]{16}\/$/;
 
 /**
- * Adds up the snapshots and segments in a bucket, as `quorate backup list` does. It lists the bucket only while somebody
- * asks, and the more names a listing had, the longer its result is reused.
+ * Adds up the sizes of the snapshots and segments in a bucket, as `quorate backup list` does. The bucket is listed only
+ * on demand. The more names a listing had, the longer its result is cached.
  */
 export class BackupSizeMeter {
   readonly #bucket: Bucket;
@@ -33,7 +33,7 @@ export class BackupSizeMeter {
     return this.#latest;
   }
 
-  /** Aborts the listing. Nothing waits for it, because it only reads, and its bucket may hang. */
+  /** Aborts the listing without waiting for it, because a listing only reads, and the bucket may hang. */
   stop(): void {
     this.#abort.abort();
   }

@@ -2,7 +2,7 @@ import { ApiError } from '@quorate/api/internal';
 import { etcdDatabasePages, LockoutError } from '@quorate/backup/internal/etcd-export';
 import type { Logger } from '@quorate/replica';
 
-/** Sends etcd's database. Rejects with an ApiError if nobody could administer the restored etcd. */
+/** Streams the content as an etcd database. Rejects with an ApiError if nobody could administer the restored etcd. */
 export async function* streamEtcdDatabase(
   content: () => AsyncIterable<Uint8Array>,
   logger: Logger,

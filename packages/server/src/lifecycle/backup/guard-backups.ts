@@ -9,7 +9,7 @@ export type GuardOptions = Pick<BootstrapGuardOptions, 'backup' | 'fileSystem' |
   readonly initialMembers: () => Promise<ServerConfiguration>;
 };
 
-/** The guard of the bucket and the folder that the configuration names. */
+/** Creates the `BootstrapGuard` for the backup bucket and the `backup-dir` of the configuration. */
 export function guardBackups(options: GuardOptions): BootstrapGuard {
   const { configuration, fileSystem, initialMembers } = options;
   const { name, dataDir, backupDir: source, discovery, initialCluster, clusterId } = configuration;

@@ -13,17 +13,17 @@ export { loadBucketCode } from '@quorate/backup/internal/node';
 /** The continuous backup of a member. */
 export type MemberBackup = {
   readonly options: BackupOptions;
-  /** What the member tells about it. */
+  /** Converts the backup's status into the state that the member reports. Undefined if there is no status. */
   report(status: BackupStatus | null, isAgeExact: boolean): BackupState | undefined;
-  /** Looks into the bucket. Empty if it has no chain of this cluster. */
+  /** Lists the bucket, and resolves with the name of this cluster's newest chain. Empty if there is none. */
   newestChain(clusterId: bigint, signal: AbortSignal): Promise<string>;
-  /** The caller stops the meter. */
+  /** The caller must stop the meter. */
   createSizeMeter(clock: Clock): BackupSizeMeter;
 };
 
 /**
- * Reads the key and the credentials, and does not contact the bucket: one that is down must not keep a member from starting.
- * Rejects with a ServerError, `unusable-backup`.
+ * Reads the key and the credentials. Does not contact the bucket, because a bucket that is down must not keep a member
+ * from starting. Rejects with a ServerError, `unusable-backup`.
  */
 export async function openMemberBackup(
   configured: ContinuousBackup,

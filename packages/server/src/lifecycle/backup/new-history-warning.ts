@@ -23,12 +23,16 @@ export type NewHistoryOptions = {
   readonly logger: Logger;
 };
 
-/** Exists after `start-empty`, or after a warning about `backup-dir`, whose first new snapshot may be an interval away. */
+/**
+ * A marker file that suppresses the warning. It is written after `start-empty`. It is also written after a warning
+ * about `backup-dir`, because the first snapshot of the new timeline may be a whole interval away.
+ */
 const markName = 'new-history';
 
 /**
- * Warns when a member begins to back up a new history beside an older one of its cluster. That happens if a lost directory was
- * created anew by a process without the backup's options, so that no `BootstrapGuard` could refuse it.
+ * Warns when a member begins to back up a new timeline beside an older timeline of its cluster. That happens if a lost
+ * data directory was recreated by a process without the backup's options, so that no `BootstrapGuard` could refuse the
+ * bootstrap.
  */
 export class NewHistoryWarning implements HistoryObserver {
   readonly #options: NewHistoryOptions;
@@ -43,7 +47,7 @@ export class NewHistoryWarning implements HistoryObserver {
     this.#logger = options.logger.child({ component: 'backup' });
   }
 
-  /** Call it after `BootstrapGuard.watch`. It does not wait for `backup-dir`, which may hang. Never rejects. */
+  /** Call this after `BootstrapGuard.watch`. Does not wait for `backup-dir`, which may hang. Never rejects. */
   async watch(member: Replica): Promise<void> {
     const { configuration, fileSystem, bootstrapGuard } = this.#options;
     const { backupDir } = configuration;
@@ -64,7 +68,7 @@ export class NewHistoryWarning implements HistoryObserver {
     await searchBucket(guard.options.backup, this.#query(member, startMs)).then(
       (found) => this.#warn(found),
       (error: unknown) => {
-        // Once the history has a chain, no start searches again.
+        // Report the failure, because no later start searches again once the timeline has a chain.
         if (this.#stopped.signal.aborted) return;
         const message = `begins to back up a new history, and could not look for an older one beside it: ${messageOf(error)}. If this store lacks data, see "quorate backup list"`;
         this.#logger.warn({ code: 'new-history', err: error }, message);
@@ -72,13 +76,16 @@ export class NewHistoryWarning implements HistoryObserver {
     );
   }
 
-  /** Aborts the searches without waiting for them. Nothing is written after it has resolved. */
+  /** Aborts the searches without waiting for them. Nothing is written after the promise has resolved. */
   async stop(): Promise<void> {
     this.#stopped.abort();
     await Promise.allSettled([this.#marking]);
   }
 
-  /** A member that has joined does not know how its cluster began. */
+  /**
+   * Whether to search for an older timeline. A member that has joined never searches, because it does not know how its
+   * cluster began.
+   */
   async #isSuspect({ directory: { identity } }: Replica): Promise<boolean> {
     const { configuration, fileSystem, bootstrapGuard } = this.#options;
     const { dataDir, startEmpty = false } = configuration;
@@ -112,7 +119,7 @@ export class NewHistoryWarning implements HistoryObserver {
     return true;
   }
 
-  /** Only a debug message, because the code that writes to a failing disk or folder reports it. */
+  /** Logs only at debug level, because the code that writes to a failing disk or folder reports the failure. */
   #giveUp(error: unknown): false {
     this.#logger.debug(
       { err: error },

@@ -4,7 +4,7 @@ import type { OwnBackup } from '@quorate/replica/internal';
 import { options } from '../../configuration/options.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 
-/** The step that restores a backup for this member. It names files with secrets, and has none. */
+/** Advice on how to restore a backup for this member. It may name files with secrets, but contains no secret. */
 export function restoreStep(backup: OwnBackup, configuration: ServerConfiguration): Advice {
   const { name, dataDir, discovery, initialCluster, initialClusterToken: token } = configuration;
   const { keyFile, bucket } = (backup.kind === 'url' && configuration.continuousBackup) || {};

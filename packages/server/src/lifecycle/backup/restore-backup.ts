@@ -18,7 +18,7 @@ export type RestoreOptions = {
   readonly random: { integer(bound: number): number };
   /** The number by which the revision is raised. If it is not 0, the history is compacted, too. */
   readonly bumpRevision: number;
-  /** Called during the restoration with the completed part, from 0 to 1. */
+  /** Called during the restore with the completed fraction, from 0 to 1. */
   readonly progress: (portion: number) => void;
 };
 

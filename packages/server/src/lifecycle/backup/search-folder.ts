@@ -12,7 +12,9 @@ import {
 /** A snapshot of the initial members' cluster. `historyId` is undefined below cluster version 5. */
 type Found = { readonly backup: OwnBackup; readonly historyId: bigint | undefined };
 
-/** Looks for the newest snapshot of the initial members' cluster in a `backup-dir`. Rejects if the folder cannot be read. */
+/**
+ * Finds the newest snapshot of the initial members' cluster in a `backup-dir`. Rejects if the folder cannot be read.
+ */
 export async function searchFolder(
   fileSystem: FileSystem,
   directory: string,
@@ -26,8 +28,8 @@ export async function searchFolder(
 }
 
 /**
- * Like `searchFolder`, but it finds only a snapshot whose id proves another history, and only if the running history has none
- * in the folder yet.
+ * Like `searchFolder`, but finds only a snapshot whose history id proves that it is from another timeline. Finds
+ * nothing if the running timeline already has a snapshot in the folder.
  */
 export async function searchOlderHistory(
   fileSystem: FileSystem,
@@ -43,7 +45,7 @@ export async function searchOlderHistory(
   return older;
 }
 
-/** The newest comes first. */
+/** Yields the snapshots of the initial members' cluster, the newest first. */
 async function* snapshotsIn(
   fileSystem: FileSystem,
   directory: string,
@@ -53,7 +55,7 @@ async function* snapshotsIn(
   const files = ((await listIfDirectory(fileSystem, directory)) ?? [])
     .filter((name) => /^[^.].*\.snapshot$/.test(name))
     .map((name) => ({ name, madeMs: madeAt(name.slice(0, name.lastIndexOf('-')), name) }))
-    // The names have whole seconds.
+    // The time in a file name is rounded down to whole seconds.
     .filter(({ madeMs }) => running === undefined || (madeMs ?? Infinity) + 1_000 <= running.bootstrappedMs)
     .toSorted((a, b) => (b.madeMs ?? 0) - (a.madeMs ?? 0));
   for (const { name } of files) {
@@ -70,7 +72,7 @@ async function examine(
   { initialMembers }: BackupQuery,
 ): Promise<Found | null> {
   const file = await openBackupFile(fileSystem, path).catch((error: unknown) => {
-    // Nothing can be restored from such a file, and nothing says whose it is.
+    // Skip a damaged file: it cannot be restored, and its cluster is unknown.
     if (error instanceof StorageError && error.code === 'damaged') return null;
     throw error;
   });

@@ -16,17 +16,17 @@ export type DiscoveryParts = {
   readonly signal: AbortSignal | undefined;
 };
 
-/** The time limit of the whole discovery, in milliseconds. */
+/** The timeout of the whole discovery, in milliseconds. */
 export const discoveryTimeoutMs = 10_000;
 
 /**
  * Completes a configuration that has `discovery-srv` with the members from the SRV records, like etcd. Returns any
- * other configuration unchanged, after it has checked that its `peerUrlAlias` is the address in `initial-cluster`.
+ * other configuration unchanged, after checking that its `peerUrlAlias` resolves to the address in `initial-cluster`.
  *
- * etcd does not need the names of the other members, but here the member ids are derived from names, which must be
- * equal on all initial members. So the initial name of each member is `HOST:PORT` from its record. `name` is
- * published when the member runs. If the member joins an existing cluster, it only asks the members that were found,
- * and need not be among them.
+ * etcd does not need the names of the other members. Here, member ids are derived from names, so all initial members
+ * must agree on the names. The initial name of each member is therefore `HOST:PORT` from its record. The configured
+ * `name` is published once the member runs. A member that joins an existing cluster only contacts the discovered
+ * members, and need not be among them.
  *
  * Rejects with a ServerError: `discovery-failed` or `start-cancelled`.
  */
@@ -58,7 +58,10 @@ function recordName(isSecure: boolean, { domain, suffix }: Discovery): string {
   return `_etcd-server${isSecure ? '-ssl' : ''}${suffix === null ? '' : `-${suffix}`}._tcp.${domain}`;
 }
 
-/** The members whose URLs are as secure as that of this one. Sorted, because name servers return records in any order. */
+/**
+ * Looks up the members whose URLs have the same scheme as this member's. The result is sorted, because name servers
+ * return records in any order.
+ */
 async function findMembers(
   discovery: Discovery,
   isSecure: boolean,
@@ -137,7 +140,10 @@ async function membersAt(
   return matching;
 }
 
-/** A member with the wrong name must not take the place of another one. */
+/**
+ * Checks that the alias resolves to this member's URL in `initial-cluster`. Otherwise a member with the wrong name
+ * could take the identity of another member.
+ */
 async function checkAlias(
   alias: string,
   { name, initialAdvertisePeerUrls: [peerUrl = ''] }: ServerConfiguration,

@@ -1,7 +1,7 @@
 import { lookup, Resolver } from 'node:dns/promises';
 import { codeOf } from '@quorate/protocol/internal/realms';
 
-/** The address of a service in an SRV record (RFC 2782). The host may end with the dot of the root. */
+/** The address of a service in an SRV record (RFC 2782). The host may have a trailing dot. */
 export type ServiceRecord = { readonly host: string; readonly port: number };
 
 /** DNS queries. A name that does not exist gives an empty list. All other failures reject. */

@@ -15,7 +15,7 @@ type LoneStartOptions = Pick<
   BootstrapOrJoinOptions,
   'peerListener' | 'links' | 'clock' | 'logger' | 'signal' | 'onWaiting'
 > & {
-  /** Returns the configuration with a complete `initialCluster`, which is looked up in DNS if discovery is configured. */
+  /** Returns the configuration with a complete `initialCluster`, which comes from DNS if discovery is configured. */
   readonly initialMembers: () => Promise<ServerConfiguration>;
   readonly configuration: ServerConfiguration;
   readonly fileSystem: FileSystem;

@@ -21,9 +21,9 @@ export type LostQuorum = {
   readonly name: string;
   readonly memberId: MemberId;
   readonly clusterId: bigint;
-  /** The names of the cluster's members, including this one. A member without a name in the log has its id. */
+  /** The names of the cluster's members, including this one. A member without a name in the log appears by its id. */
   readonly members: readonly string[];
-  /** The member's last log entry, and the last one that it knows to be committed. */
+  /** The index of the member's last log entry, and of the last entry that it knows to be committed. */
   readonly lastIndex: number;
   readonly commitIndex: number;
 };
@@ -32,7 +32,7 @@ export type ForceOptions = {
   readonly fileSystem: FileSystem;
   readonly path: string;
   readonly random: { integer(bound: number): number };
-  /** Where the other members will call this one. Default: where they did. */
+  /** The URLs at which the other members will reach this member. Default: its current peer URLs. */
   readonly peerUrls?: readonly string[] | undefined;
   /** The recovery changes nothing unless this resolves to true. */
   readonly confirm: (lost: LostQuorum) => Promise<boolean>;
@@ -42,13 +42,14 @@ export type ForceOptions = {
 export type ForcedCluster = LostQuorum & { readonly clusterId: bigint };
 
 /**
- * Makes one member of a cluster that has lost its majority the only member of a new cluster, which others can join. It
- * appends a configuration to the log. All entries in the member's log become committed, because the majority may have
+ * Recovers from the loss of a majority. Makes one member the only member of a new cluster, which others can join, by
+ * appending a configuration to its log. All entries in the member's log become committed, because the majority may have
  * committed any of them. Entries that only the lost members had are lost. The cluster gets a new id, so that members of
- * the old one are refused if they come back.
+ * the old cluster are refused if they come back.
  *
- * The member must not run, and must have installed its latest snapshot. An interrupted recovery can be repeated.
- * Resolves with null if `confirm` resolves to false. Rejects with a StorageError, or a ConfigurationError for a peer URL.
+ * The member must be stopped, and must have installed its latest snapshot. An interrupted recovery can be repeated.
+ * Resolves with null if `confirm` resolves to false. Rejects with a StorageError, or with a ConfigurationError if a
+ * peer URL is invalid.
  */
 export async function forceNewCluster(options: ForceOptions): Promise<ForcedCluster | null> {
   const { path, random, confirm } = options;
@@ -65,8 +66,8 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
       if (!(await confirm(lost))) return null;
       const clusterId = recoveredClusterId(lost, log.recovered.hardState.term);
       await moveSnapshot(snapshots, clusterId);
-      // No peer can have other data of the new cluster, so the directory counts as published.
-      // Its first leader starts another timeline, in which no entry is lost.
+      // No peer can have other data of the new cluster, so the directory counts as published. The new cluster's first
+      // leader starts another timeline, in which no entry is lost.
       const {
         unpublished: _,
         history: _history,
@@ -76,7 +77,8 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
       }: StoredIdentity = directory.identity;
       const origin = { sourceId: identity.clusterId, sourceRevision: 0, startRevision: 0, replaces: [] };
       const lastStart = { wasForced: false, wasListedAlone: false };
-      // The new origin must not hide that the log does not have the first state.
+      // Keep the fact that the directory began with a restored state, which is in no log entry. The new origin hides
+      // it.
       const restored = hasRestoredState(identity) && { restoredFrom: [] };
       await directory.changeIdentity({ ...identity, ...restored, clusterId, origin, lastStart });
       // Write this after the identity. After a crash in between, the member must not lead alone with the old cluster's
@@ -91,7 +93,7 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
   }
 }
 
-/** Whether the directory's cluster was made by `forceNewCluster`. A restore knows its revision. */
+/** Whether the directory's cluster was made by `forceNewCluster`. Only a restore has a start revision above 0. */
 export function wasRecovered({ origin }: Identity): boolean {
   return origin?.startRevision === 0;
 }
@@ -168,13 +170,13 @@ async function expectInstalled(
 async function appendConfiguration(log: WriteAheadLog, configuration: Configuration): Promise<void> {
   const { hardState, lastIndex } = log.recovered;
   const index = toLogIndex(lastIndex + 1);
-  // A later term than any that this member has seen, so that it can vote for itself.
+  // Use a later term than any that this member has seen, so that the member can vote for itself.
   const term = toTerm(hardState.term + 1);
   const entry = { kind: 'configuration', term, index, configuration } as const;
   await log.append([{ hardState: { term, vote: null, commit: index }, entries: [entry], sync: true }]);
 }
 
-/** Writes the snapshot again with the new cluster's id, because a cluster refuses snapshots of another one. */
+/** Rewrites the snapshot with the new cluster's id, because a cluster refuses the snapshots of other clusters. */
 async function moveSnapshot(snapshots: SnapshotDirectory, clusterId: bigint): Promise<void> {
   const file = await snapshots.openLatest();
   if (file === null) return;
@@ -184,7 +186,7 @@ async function moveSnapshot(snapshots: SnapshotDirectory, clusterId: bigint): Pr
       writer = await snapshots.create({ ...file.header, clusterId });
       for await (const content of file.content()) await writer.write(content.slice());
     } finally {
-      // The new file has the same name, and Windows replaces no open file.
+      // Close the old file first: the new file has the same name, and Windows cannot replace an open file.
       await file.close();
     }
     await writer.finish();

@@ -12,9 +12,10 @@ export type RestartAloneOptions = {
 };
 
 /**
- * Executes the option `force-new-cluster` before the member starts: it becomes the only member of a new cluster. Does
- * nothing if the member has not run before, if it is alone already, or if its last start had the option too: a
- * forgotten option would part it from the members that have joined since. Rejects with a StorageError.
+ * Applies the option `force-new-cluster` before the member starts: the member becomes the only member of a new cluster.
+ * Does nothing if the member has not run before, or is alone already. Also does nothing if the last start had the
+ * option too, because a forgotten option would split the member from the members that have joined since. Rejects with a
+ * StorageError.
  */
 export async function restartAlone(options: RestartAloneOptions): Promise<void> {
   const { configuration, fileSystem, random, logger } = options;
@@ -42,7 +43,10 @@ export async function restartAlone(options: RestartAloneOptions): Promise<void> 
   );
 }
 
-/** Earlier releases did not record their starts, so their recovery counts. */
+/**
+ * Whether the last start already had `force-new-cluster`. Earlier releases did not record their starts, so without a
+ * record, any past recovery counts.
+ */
 export function isForceSpent(identity: Identity): boolean {
   return identity.lastStart?.wasForced ?? wasRecovered(identity);
 }
