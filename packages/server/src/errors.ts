@@ -1,3 +1,3 @@
-/** The errors of a start, for code that must know them without loading the server. */
+/** The errors that a start can throw, for code that must recognize them without loading the server. */
 export { ConfigurationError } from './configuration/configuration-error.ts';
 export { ServerError, type ServerErrorCode } from './server-error.ts';

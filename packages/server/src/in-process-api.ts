@@ -8,7 +8,7 @@ import { BcryptThreads } from './authentication/bcrypt-threads.ts';
 
 export type InProcessApiOptions = SimulatedApiOptions & { readonly realWork: RealWork };
 
-/** Learns of work that takes real time, during which the given clock must stand still. */
+/** Tracks work that takes real time. The simulated clock must stand still until that work has settled. */
 export interface RealWork {
   hold<Result>(work: Promise<Result>): Promise<Result>;
 }
@@ -17,8 +17,8 @@ export interface RealWork {
 const passwordCost = 2;
 
 /**
- * Serves clients in the same process, without ports, metrics, diagnosis, reports and an audit log: for members on a simulated
- * host. It uses only the given clock, and ends with it. Returns the methods of the API by path.
+ * Serves the API in the same process, for a member on a simulated host. There are no ports, metrics, diagnosis, reports
+ * or audit log. The API uses only the given clock, and ends with that clock. Returns the API's methods by path.
  */
 export function serveInProcess({
   realWork,

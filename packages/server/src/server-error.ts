@@ -70,7 +70,7 @@ export class ServerError extends Error {
   declare readonly hasOutdatedPeerUrl?: boolean;
 
   constructor(code: ServerErrorCode, message: string, cause?: unknown);
-  /** For Quorate's own packages: the message carries its advice. */
+  /** For Quorate's own packages: accepts a message with structured advice. */
   constructor(code: ServerErrorCode, message: Wording, cause?: unknown);
   constructor(code: ServerErrorCode, message: Wording, cause?: unknown) {
     super(String(message), cause === undefined ? undefined : { cause });

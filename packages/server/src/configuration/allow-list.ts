@@ -23,7 +23,7 @@ export const commonNameList: ValueType<readonly string[]> = listOf({
   },
 });
 
-/** Host names without ports. Like in etcd, `*` or an empty text allows all. */
+/** Host names without ports. As in etcd, `*` or an empty string allows all hosts. */
 export const hostNameList: ValueType<readonly string[]> = allowList({
   description: 'names or IP addresses of hosts, separated by commas, or `*` for all',
   placeholder: 'HOSTS',

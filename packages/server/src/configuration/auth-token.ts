@@ -2,20 +2,20 @@ import { MalformedValue } from './configuration-error.ts';
 import { formatDuration, parseDuration } from './duration.ts';
 import { scalarText, type ValueType } from './value-type.ts';
 
-/** How JSON Web Tokens may be signed. */
+/** The supported signing algorithms for JSON Web Tokens. */
 const signMethods = [
   ...['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'],
   ...['ES256', 'ES384', 'ES512', 'EdDSA', 'HS256', 'HS384', 'HS512'],
 ];
 
-/** The kind of token that a user gets who logs in. */
+/** The kind of token that a user gets at login. */
 export type AuthToken =
   | { readonly kind: 'simple' }
   | {
       readonly kind: 'jwt';
       /** Such as `RS256`. */
       readonly signMethod: string;
-      /** Paths of PEM files. At least one is there. With `HS...`, the bytes of `privateKeyFile` are the key. */
+      /** Paths of PEM files, of which at least one is set. With `HS...`, the bytes of `privateKeyFile` are the key. */
       readonly publicKeyFile: string | null;
       readonly privateKeyFile: string | null;
       readonly ttlMs: number;
@@ -79,7 +79,7 @@ function readSettings(parts: readonly string[]): ReadonlyMap<string, string> {
       throw new MalformedValue(`has "${part}"; after jwt come sign-method=, pub-key=, priv-key= and ttl=`);
     }
     if (settings.has(name)) throw new MalformedValue(`has ${name} twice`);
-    // Like in etcd, an empty setting is none.
+    // As in etcd, an empty setting counts as unset.
     if (value !== '') settings.set(name, value);
   }
   return settings;

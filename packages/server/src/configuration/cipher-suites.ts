@@ -12,7 +12,7 @@ export const cipherSuiteList: ValueType<readonly string[]> = listOf({
   },
 });
 
-/** OpenSSL's name of a cipher suite. Throws `MalformedValue` if it has none, because it is unknown or unsafe. */
+/** OpenSSL's name for a cipher suite. Throws `MalformedValue` if the suite is unknown or unsafe. */
 export function openSslName(suite: string): string {
   // Suites of TLS 1.3 have the same name everywhere.
   const name = suite.includes('_WITH_')

@@ -38,7 +38,7 @@ export function restoredClusterId(clusterId: bigint, digest: string, bumpRevisio
   return identifier(['restored', clusterId.toString(16), digest, String(bumpRevision)]);
 }
 
-/** What members tell a newcomer instead of their token. */
+/** The hash of the cluster token. Members send it to a joining member instead of the token itself. */
 export function tokenHashOf(token: string): bigint {
   return identifier(['token', token]);
 }

@@ -10,9 +10,9 @@ export type CommandLine = {
 };
 
 /**
- * Reads `--name value` and `--name=value`. Like in etcd, one dash is enough, and the last value of a flag counts. Every
- * option has a value, but switches may stand alone. `names` are the existing options, and `switches` are those of them that
- * are boolean. etcd's flags are accepted as well.
+ * Parses `--name value` and `--name=value`. As in etcd, one dash is enough, and the last value of a flag wins. `names`
+ * lists the known options. `switches` lists the boolean options, which need no value. etcd's flags are accepted as
+ * well.
  */
 export function readCommandLine(
   flags: readonly string[],

@@ -10,12 +10,12 @@ export type ConfigurationProblem = {
   readonly message: string;
 };
 
-/** A problem as it is found: its message may name options as terms. */
+/** A problem before formatting: its message may still contain structured references to options. */
 export type Problem = { readonly source: string | null; readonly message: Wording };
 
 /**
- * The configuration of a member is invalid. The error has all problems, so that a person can repair them at once.
- * `message` has one line for each.
+ * The configuration of a member is invalid. The error lists all problems, so that they can be fixed at once. `message`
+ * has one line for each problem.
  */
 export class ConfigurationError extends Error {
   static {
@@ -26,7 +26,7 @@ export class ConfigurationError extends Error {
   readonly problems: readonly ConfigurationProblem[];
 
   constructor(problems: readonly ConfigurationProblem[]);
-  /** For Quorate's own packages: the message carries its advice. */
+  /** For Quorate's own packages: accepts messages with structured advice. */
   constructor(problems: readonly Problem[]);
   constructor(problems: readonly Problem[]) {
     super(problems.map(formatProblem).join('\n'));

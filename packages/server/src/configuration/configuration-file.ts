@@ -18,7 +18,7 @@ export type ConfigurationFile = {
   readonly values: ReadonlyMap<string, { readonly source: string; readonly value: unknown }>;
   readonly problems: readonly ConfigurationProblem[];
   readonly warnings?: readonly string[];
-  /** Probable causes of other problems. Without other problems, they are only warnings. */
+  /** Probable causes of other problems. If there is no other problem, these are reported only as warnings. */
   readonly causes?: readonly ConfigurationProblem[];
 };
 
@@ -26,9 +26,9 @@ export type ConfigurationFile = {
 export const configurationFileMaxBytes = 1024 * 1024;
 
 /**
- * Reads YAML or JSON. `path` is for messages only. `names` are the known keys. `isLossy` says that U+FFFD in `content`
- * stands for bytes that could not be decoded, which is harmless only in comments. If a `//` comment breaks the syntax, it is
- * the only problem, because the parser would report each further line.
+ * Parses YAML or JSON. `path` is for messages only. `names` are the known keys. `isLossy` says that U+FFFD in `content`
+ * stands for bytes that could not be decoded, which is harmless only in comments. If a `//` comment breaks the syntax,
+ * only that comment is reported, because the parser would report every following line.
  */
 export function readConfigurationFile(
   path: string,
@@ -53,7 +53,7 @@ export function readConfigurationFile(
     const nearest = nearestName(key, known);
     const message = unknownName(key, nearest, ({ name }) => name);
     const below = yaml.entriesOf(node)?.map((entry) => entry.key) ?? [];
-    // A key that defines a value for aliases has its effect where they are.
+    // A key that defines a YAML anchor takes effect at its aliases, so its own name and content are not judged.
     const words = key !== '<<' && yaml.isAliased(node) ? [section] : [section, key, ...below];
     if (isUnsafeToIgnore(nearest, words) && (below.length > 0 || saysSomething(yaml.valueOf(node)))) {
       problems.push({ source: place, message });
@@ -101,12 +101,12 @@ export function readConfigurationFile(
   return file;
 }
 
-/** Whether an option without a value gets a warning, because its default may cost data. */
+/** Whether an empty value of this option gets a warning, because falling back to the default may lose data. */
 export function warnsIfEmpty(name: string): boolean {
   return name === 'data-dir' || name.startsWith('backup-');
 }
 
-/** Like in etcd, the case of a key does not matter, and the last of two equal keys counts. */
+/** As in etcd, keys are case-insensitive, and the last of two equal keys wins. */
 function byKey(entries: readonly YamlEntry[], warnings: string[]): ReadonlyMap<string, YamlEntry> {
   const found = new Map<string, YamlEntry>();
   for (const entry of entries) {

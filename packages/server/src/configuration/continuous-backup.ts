@@ -57,7 +57,7 @@ export const continuousBackupOptions = {
   ...bucketOptions,
 };
 
-/** A plain number is refused: whoever means days would lose the backup after seconds. */
+/** A number without a unit is refused: if a value meant as days were read as seconds, backups would expire early. */
 function parseRetention(value: string): number {
   const ms = /[a-z]/.test(value) ? parseDuration(value.trim().replace('d+', 'd'), 's') : Number.NaN;
   if (ms >= 60_000 && ms <= 3_650 * dayMs) return ms;
@@ -72,7 +72,7 @@ type StatedBackup = BucketOptionValues & {
   readonly backupDir?: string;
 };
 
-/** Where and how a member keeps the continuous backup. It names the files with secrets, and holds none. */
+/** Where and how a member keeps the continuous backup. It holds the paths of secret files, but no secrets. */
 export type ContinuousBackup = {
   readonly url: string;
   readonly keyFile: string | null;
@@ -92,7 +92,10 @@ export function continuousBackupOf(stated: StatedBackup): { readonly continuousB
   };
 }
 
-/** The warning about an option without a value. It is no error, because templates also write that to mean the default. */
+/**
+ * The warning about an option with an empty value. That is not an error, because templates also use an empty value to
+ * mean the default.
+ */
 export function emptyBackupOption(name: string, url: string | undefined): string {
   const kind = url === undefined ? null : parseBucketUrl(url).kind;
   const effects: Readonly<Record<string, string>> = {

@@ -1,10 +1,10 @@
-/** What an editor may leave in a file of variables or in a script. Shells and systemd pass it on to the member. */
+/** Detects what an editor may leave in an environment file or a script. Shells and systemd pass it on to the member. */
 
 /** Completes a sentence that begins with the source of a value. */
 export const notUtf8 =
   'has bytes that are not UTF-8, as in a file that was saved as Latin-1; save the whole file as UTF-8';
 
-/** What is odd about the value of a flag or a variable, as the rest of a sentence. Null if nothing is. */
+/** Describes an encoding or line-ending mistake in a flag or variable, as the rest of a sentence. Null if none. */
 export function editorTraceIn(value: string): string | null {
   if (value.includes('\ufffd')) return notUtf8;
   return value.endsWith('\r')
@@ -12,7 +12,7 @@ export function editorTraceIn(value: string): string | null {
     : null;
 }
 
-/** Warns about a variable whose name has the byte order mark of its file. */
+/** Warns about variables whose names begin with the byte order mark of their environment file. */
 export function markedVariables(names: readonly string[]): readonly string[] {
   return names
     .filter((name) => /^\ufeff(ETCD|QUORATE)_/.test(name))

@@ -38,7 +38,7 @@ const sections = {
   'discovery-config': { client: 'discovery-endpoints', token: 'discovery-token' },
 };
 
-/** The equivalent flag of a key in a section, or else the reason why its value is not used. */
+/** The flag that a key in a section corresponds to, or else the reason why the key is ignored. */
 export type SectionKey = string | { readonly unused: string };
 
 /** The sections of etcd's configuration file, with their keys. */

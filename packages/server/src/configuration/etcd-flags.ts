@@ -213,7 +213,7 @@ export const etcdFlags: readonly EtcdFlag[] = [
     'the cluster gets another id, so that members of the old one are refused',
   ),
   idle('unsafe-no-fsync', 'false', 'acknowledged writes are always on the disk'),
-  // Flags that etcd removed in 3.6, which old configuration files still have.
+  // Flags that etcd removed in 3.6, which old configuration files still contain.
   idle('enable-v2', 'false', 'there has never been a v2 API'),
   idle('experimental-enable-v2v3', '', 'there has never been a v2 API'),
   fixed('proxy', 'off', 'a member is no proxy'),
@@ -230,7 +230,8 @@ export const etcdFlags: readonly EtcdFlag[] = [
   idle('peer-ca-file', '', 'etcd ignores it too; set peer-trusted-ca-file to demand certificates'),
   idle('wait-cluster-ready-timeout', '5s', 'a member waits for its cluster as long as it takes'),
   idle('set-member-localaddr', 'false', 'the system chooses the address from which a member calls'),
-  // etcd takes these as switches, and ignores them. It has `config` too, which is more likely a misspelt `config-file`.
+  // etcd accepts these as switches and ignores them. It also accepts `config`, which is left out here because it is
+  // more likely a misspelt `config-file`.
   ...[
     ...['cluster-active-size', 'cluster-remove-delay', 'cluster-sync-interval', 'force', 'max-result-buffer'],
     ...['max-retry-attempts', 'peer-heartbeat-interval', 'peer-election-timeout', 'retry-interval'],
@@ -240,12 +241,12 @@ export const etcdFlags: readonly EtcdFlag[] = [
 
 const byName: ReadonlyMap<string, EtcdFlag> = new Map(etcdFlags.map((flag) => [flag.name, flag]));
 
-/** etcd's prefix for new flags. It still accepts it later. */
+/** etcd's prefix for experimental flags. etcd still accepts the prefix after a flag has become stable. */
 const experimental = 'experimental-';
 
 /** Finds a flag of etcd by its name, with or without the prefix `experimental-`. */
 export function findEtcdFlag(name: string): EtcdFlag | null {
-  // The files of etcd 3.5 and 3.6 spell this one in another way than their flags.
+  // The configuration files of etcd 3.5 and 3.6 spell this option differently from the flag.
   const flag = byName.get(name.replace(/^experimental-snapshot-catch-up-/, 'snapshot-catchup-'));
   if (flag !== undefined) return flag;
   return (name.startsWith(experimental) && byName.get(name.slice(experimental.length))) || null;

@@ -1,4 +1,4 @@
-/** What a value of one of etcd's flags means to etcd, where the type of the option does not say it. */
+/** Interprets the values of etcd's flags as etcd does, where the option's type alone would differ. */
 import { bcryptCostMax } from '@quorate/protocol/internal';
 import { formatDuration, parseDuration } from './duration.ts';
 import { type EtcdFlag, isSwitch } from './etcd-flags.ts';
@@ -7,7 +7,7 @@ import { quotaMaxBytes } from './options.ts';
 import { fileBoolean, goBoolean, inDecimal } from './spellings.ts';
 import { anyText } from './value-type.ts';
 
-/** The flags that etcd takes with an empty value. Those with a derived default need not be here. */
+/** The flags for which etcd accepts an empty value. Options with a derived default need not be listed. */
 const emptyForDefault: ReadonlySet<string> = new Set([
   'listen-peer-urls',
   'listen-client-urls',
@@ -32,8 +32,8 @@ const progressIntervalMaxSeconds = 86_400;
 type Warn = (difference: string) => void;
 
 /**
- * Rewrites the value of an option that etcd has too, so that it means what it means to etcd. Null stands for the default.
- * If it must mean something else, `warn` gets the rest of a sentence that begins with the source of the value.
+ * Rewrites the value of an option that etcd also has, so that the value has etcd's meaning. Returns null for the
+ * default. If the meaning must differ, `warn` gets the rest of a sentence that begins with the value's source.
  */
 export function asInEtcd({ name }: EtcdFlag, given: GivenValue, warn: Warn): GivenValue | null {
   if (typeof given.written !== 'string') return given;

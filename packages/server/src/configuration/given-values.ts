@@ -18,7 +18,7 @@ export type GivenValue = { readonly source: string } & (
   | { readonly kind: 'file'; readonly written: unknown }
 );
 
-/** The value with the highest priority for an option or a flag of etcd. Null if there is none. */
+/** The value of an option or an etcd flag, from the source with the highest precedence. Null if no source sets it. */
 export function findValue(name: string, { flags, environment, file }: GivenValues): GivenValue | null {
   const written = flags.get(name);
   if (written !== undefined) return { kind: 'flag', source: flagOf({ name }), written };
@@ -47,7 +47,7 @@ export function isEmpty({ written }: GivenValue): boolean {
   return written === '' || (Array.isArray(written) && written.length === 0);
 }
 
-/** Like etcd, ignores empty variables. */
+/** Reads an option from its `ETCD_` variable. As in etcd, an empty variable counts as unset. */
 function etcdVariable(name: string, environment: GivenValues['environment']): GivenValue | null {
   if (findEtcdFlag(name) === null && name !== configFileOption.name) return null;
   for (const source of [name, `experimental-${name}`].map(etcdVariableOf)) {

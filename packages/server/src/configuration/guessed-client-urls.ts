@@ -2,8 +2,8 @@ import { formatUrl, isWildcard, networkUrls, parseUrl } from './network-address.
 import { interfaces } from './this-host.ts';
 
 /**
- * The URLs to advertise for a member that listens on all interfaces: like etcd, it puts an address of this host in the
- * place of the wildcard. Null if there is no wildcard, or if a port is not known yet.
+ * The URLs to advertise for a member that listens on all interfaces. As in etcd, an address of this host replaces the
+ * wildcard. Null if there is no wildcard, or if a port is not known yet.
  */
 export function guessedClientUrls(listenUrls: readonly string[]): readonly string[] | null {
   const addresses = networkUrls(listenUrls).map(parseUrl);

@@ -1,4 +1,4 @@
-/** The configuration of a member. It is a separate entry, because the server takes much longer to load. */
+/** The configuration of a member. This is a separate entry point, because the server takes much longer to load. */
 export { ConfigurationError, type ConfigurationProblem } from './configuration-error.ts';
 export { environmentVariableOf, flagOf, type Option } from './option.ts';
 export { configFileOption, options } from './options.ts';

@@ -5,7 +5,7 @@ import { memberName, scalarText, type ValueType } from './value-type.ts';
 /** One member in `initial-cluster`. */
 export type InitialMember = { readonly name: string; readonly peerUrl: string };
 
-/** The most initial members. More voters than nine make writes slower and hardly safer. */
+/** The maximum number of initial members. More than nine voters make writes slower and hardly safer. */
 export const initialMembersMax = 9;
 
 /**
@@ -42,7 +42,7 @@ function parseMember(name: string, url: string): InitialMember {
   return { name: memberName.parseText(name.trim()), peerUrl: parseAdvertisedUrl(url.trim()) };
 }
 
-/** Each member with its best URL, which is the only one that the others call. */
+/** Keeps only each member's best URL, which is the only URL that its peers connect to. */
 export function withOneUrlEach(members: readonly InitialMember[]): readonly InitialMember[] {
   return members.filter(({ name }, position) => members[position - 1]?.name !== name);
 }

@@ -1,6 +1,9 @@
 import type { ConfigurationProblem } from './configuration-error.ts';
 
-/** A quoted text, a comment of YAML, or the start of a comment of JavaScript. `://` and `key: //host/share` are parts of values. */
+/**
+ * Matches a quoted string, a YAML comment, or the start of a JavaScript comment. `://` and `key: //host/share` are
+ * parts of values.
+ */
 const tokens =
   /"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|(?<!\S)#.*|(\/[/*])(?<=(?:^|[\s,"{}[\]]|":(?: ?\w{1,32})?)..)(?<!\w: ..)/g;
 

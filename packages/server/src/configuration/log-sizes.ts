@@ -11,7 +11,7 @@ type LogSizes = {
   readonly tailBytes: number;
   readonly followsState: boolean;
   readonly segmentMaxBytes: number;
-  /** The usual length of the engine's own log. */
+  /** The usual size of the storage engine's own log. */
   readonly engineLogBytes: number;
 };
 

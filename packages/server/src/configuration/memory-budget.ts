@@ -2,16 +2,16 @@ const kib = 1024;
 const mib = 1024 * kib;
 
 /**
- * The pools of the budget. Each gets `percent` of it, up to `maxBytes`, beyond which more does not help. It needs room for
- * `messagesMin` of the largest messages, or else the largest request could not pass an idle member.
+ * The pools of the budget. Each pool gets `percent` of the budget, up to `maxBytes`, beyond which more does not help. A
+ * pool must hold `messagesMin` messages of the maximum size, or even an idle member would refuse the largest request.
  */
 const pools = {
   /**
-   * Requests that are under way, and answers that were not read. A request in JSON takes up to three messages, and its
-   * connection gets only a part of the pool.
+   * In-flight requests, and responses that clients have not read yet. A JSON request takes up to three times the
+   * message size, and its connection gets only a part of the pool.
    */
   clients: { percent: 40, maxBytes: 768 * mib, messagesMin: 8 },
-  /** Answers that are being read from the store. The largest may take four fifths. */
+  /** Responses that are being read from the store. The largest response may take four fifths of the pool. */
   reads: { percent: 22, maxBytes: 320 * mib, messagesMin: 2 },
   /** Writes of this member's clients that wait for their commit. */
   writes: { percent: 12, maxBytes: 256 * mib, messagesMin: 2 },
@@ -21,11 +21,11 @@ const pools = {
   watchEvents: { percent: 8, maxBytes: 256 * mib, messagesMin: 1 },
   /** The long key ranges of watchers. */
   watchRanges: { percent: 4, maxBytes: 128 * mib, messagesMin: 1 },
-  /** The records that long answers were made of. */
+  /** The cached records of large range responses. */
   listCache: { percent: 6, maxBytes: 64 * mib, messagesMin: 0 },
 } as const;
 
-/** What is limited by number, because each is small: one for every `budgetBytesEach` of the budget, up to `max`. */
+/** Small resources, which are limited by count: one for every `budgetBytesEach` of the budget, up to `max`. */
 const counts = {
   connections: { budgetBytesEach: 64 * kib, max: 16_384 },
   streams: { budgetBytesEach: 32 * kib, max: 32_768 },
@@ -38,11 +38,11 @@ export type MemoryBudget = {
   readonly totalBytes: number;
   /** The size of each pool. */
   readonly bytes: Readonly<Record<keyof typeof pools, number>>;
-  /** The most of each thing at a time. */
+  /** The maximum number of each resource in use at once. */
   readonly counts: Readonly<Record<keyof typeof counts, number>>;
 };
 
-/** By so much a message may exceed the largest request, as in the API. */
+/** How much a message may exceed the maximum request size. The API allows the same overhead. */
 const messageOverheadBytes = 512 * kib;
 /** What a busy process takes besides its budget and its data: code, the young heap, and garbage. */
 const runtimeBytes = 320 * mib;
@@ -67,8 +67,8 @@ export function budgetMinBytes(requestMaxBytes: number): number {
 }
 
 /**
- * The budget for a process that may take `memoryBytes`: half of what the runtime leaves, so that the data has the other half.
- * A member inside another program takes half of that. It is never too small for the largest request.
+ * The default budget for a process that may use `memoryBytes`: half of what the runtime leaves, so that the data has
+ * the other half. An embedded member takes half as much. The budget always has room for the largest request.
  */
 export function defaultBudgetBytes(
   memoryBytes: number,

@@ -3,7 +3,7 @@ import { canonicalUrl } from '@quorate/protocol/internal';
 import { MalformedValue } from './configuration-error.ts';
 import { scalarText, type ValueType } from './value-type.ts';
 
-/** The schemes of URLs besides `http`. With TLS they end with `s`. */
+/** The URL schemes other than `http`. Their TLS variants end with `s`. */
 const protocols = ['memcached'] as const;
 type Protocol = (typeof protocols)[number];
 
@@ -86,20 +86,20 @@ export function protocolUrls(protocol: Protocol): ValueType<readonly string[]> {
   return { ...urlList(() => undefined, protocol), description };
 }
 
-/** One or more base URLs that others connect to. The port must not be 0. */
+/** One or more base URLs that clients or peers connect to. The port must not be 0. */
 export const advertiseUrls: ValueType<readonly string[]> = urlList((url, address) => {
   if ('port' in address && address.port === 0)
     throw new MalformedValue(`"${url}" cannot be connected to; advertise a port other than 0`);
 });
 
-/** Parses and normalizes one URL that others connect to. Throws `MalformedValue`. */
+/** Parses and normalizes one advertised URL. Throws `MalformedValue`. */
 export function parseAdvertisedUrl(url: string): string {
   const [first] = advertiseUrls.parseText(url);
   if (first === undefined) throw new MalformedValue('is empty; give a base URL');
   return first;
 }
 
-/** The same, but null for a malformed URL. */
+/** Like `parseAdvertisedUrl`, but returns null for a malformed URL. */
 export function normalizedUrl(url: string): string | null {
   try {
     return parseAdvertisedUrl(url);

@@ -17,7 +17,7 @@ export type Option<T> = {
 /** An option with a fixed default. */
 export type OptionWithDefault<T> = Option<T> & {
   readonly default: T;
-  /** What applies if the option is not stated, where that differs from stating `default`. */
+  /** Describes the behaviour when the option is unset, if that differs from setting it to `default`. */
   readonly derivedDefault?: string;
 };
 

@@ -29,7 +29,7 @@ export const defaultSlowRequestThresholdMs = 100;
 export const quotaWarnBytes = 8 * 1024 * 1024 * 1024;
 export const quotaMaxBytes = 1024 * 1024 * 1024 * 1024;
 
-/** The options with the URLs of a front. They have the certificate for clients, and the same checks. */
+/** The options that hold the URLs of a front. They all use the client port's certificate and the same checks. */
 const frontUrlOptions = {
   listenClientUrls: option({
     name: 'listen-client-urls',

@@ -3,16 +3,16 @@ import { advice, type Wording } from '@quorate/protocol/internal';
 type Origin = {
   /** The variable, or the line of a file. */
   readonly source: string;
-  /** The value, if it is a file or a directory. A message about that need not name the option. */
+  /** The value, if it is a path. A message may name the path without naming the option. */
   readonly path?: string;
 };
 
-/** By the name of an option, what has set it. Flags and defaults are left out. */
+/** The source of each option's value, by option name. Flags and defaults are left out. */
 export type Origins = Readonly<Record<string, Origin>>;
 
 /**
- * Adds to a message the origins of the options and paths that it names. Its reader looks for a flag, and would not find the
- * variable that a unit or an image sets.
+ * Appends the origins of the options and paths that a message names. Otherwise the reader would look for a flag, and
+ * miss the variable that a systemd unit or a container image sets.
  */
 export function withOrigins(message: Wording, origins: Origins = {}): Wording {
   const named = typeof message === 'string' ? [] : message.options;

@@ -6,8 +6,9 @@ import { isLocal, parseUrl } from './network-address.ts';
 import type { Host } from './this-host.ts';
 
 /**
- * The name of this member in a list. The first of these that fits any entry decides: the URLs that were stated for this
- * member, the name or an address of its host, the addresses in DNS. Throws a `ConfigurationError` unless it fits exactly one.
+ * Finds this member's name in `members`. The first of these criteria that matches any entry decides: the URLs stated
+ * for this member, the name or an address of its host, the addresses in DNS. Throws a `ConfigurationError` unless
+ * exactly one member matches.
  */
 export function findOwnName(
   members: readonly InitialMember[],

@@ -6,15 +6,15 @@ import { formatUrl, isWildcard, parseUrl } from './network-address.ts';
 import { options, type StatedOptions } from './options.ts';
 
 export type OwnPeerUrl = {
-  /** The one URL at which the other members call this one. */
+  /** The single URL at which peers connect to this member. */
   readonly url: string;
-  /** The advertised URL, if it has another host than `url`. DNS must confirm that both are one address. */
+  /** The advertised URL, if its host differs from that of `url`. DNS must confirm that both are the same address. */
   readonly alias: string | null;
 };
 
 /**
- * Finds the peer URL of a member: in `initial-cluster`, or else in `initial-advertise-peer-urls`, or else where it listens.
- * Adds a problem if the first two have different addresses for it.
+ * Finds a member's peer URL: in `initial-cluster`, else in `initial-advertise-peer-urls`, else in its listen URLs. Adds
+ * a problem if the first two options disagree.
  */
 export function ownPeerUrl(
   { initialCluster = [], initialAdvertisePeerUrls }: StatedOptions,

@@ -47,9 +47,11 @@ export type ConfigurationSources = {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Reads the file that `config-file` names. */
   readonly readFile: (path: string) => Buffer;
-  /** Whether a member has run in this data directory. `initial-cluster` need not fit such a member. Default: no. */
+  /** Whether a member has run in this data directory. `initial-cluster` need not match such a member. Default: no. */
   readonly hasData?: (dataDir: string) => boolean;
-  /** Whether the caller needs only what all members share, so that this host need not be one. Default: no. */
+  /**
+   * Whether the caller needs only the options that all members share, so this host need not be a member. Default: no.
+   */
   readonly isForAnyMember?: boolean;
   /** Whether the caller only restores data, so that the listen URLs may be given later, at the start. Default: no. */
   readonly isForRestore?: boolean;
@@ -79,11 +81,11 @@ export function parseConfiguration(sources: ConfigurationSources): ParsedConfigu
   return { configuration, warnings: warnings.map(String) };
 }
 
-/** Like `parseConfiguration`, with warnings that are not yet in the words of the command. */
+/** Like `parseConfiguration`, but the warnings stay structured, so that the caller can word their advice. */
 export function readConfiguration(sources: ConfigurationSources): {
   readonly configuration: ServerConfiguration;
   readonly warnings: readonly Wording[];
-  /** The name of the option for each of the warnings that says that a value overrides the file. */
+  /** Maps each warning that a value overrides the configuration file to the name of its option. */
   readonly overrides: ReadonlyMap<Wording, string>;
 } {
   const { environment } = sources;
@@ -127,7 +129,7 @@ export function readConfiguration(sources: ConfigurationSources): {
     sources,
     notes,
   );
-  // With flags or variables, etcd demands advertise-client-urls too.
+  // As in etcd, listen URLs from a flag or a variable need advertise-client-urls. Only those from a file get a guess.
   if (findValue(options.listenClientUrls.name, given)?.kind === 'file') used = withClientUrls(used, notes);
   const configuration = { ...namingOrigins(origins, causes, () => completeConfiguration(used)), origins };
   const empty = emptyOptions(given, used);
@@ -137,7 +139,7 @@ export function readConfiguration(sources: ConfigurationSources): {
   return { configuration, warnings: [...findings.warnings, ...empty, ...risks], overrides };
 }
 
-/** Like in etcd, a member with data starts although `initial-cluster` does not fit it. Its log has the members. */
+/** As in etcd, a member with data starts even if `initial-cluster` does not match it: its log lists the members. */
 function withoutStaleCluster(
   stated: StatedOptions,
   { hasData }: ConfigurationSources,
@@ -181,7 +183,7 @@ function readOption(option: AnyOption, found: GivenValue, { problems, warnings }
   const trace = found.kind === 'file' ? null : editorTraceIn(found.written);
   try {
     const value = meant === null ? undefined : readValue<unknown>(meant, option.type);
-    // The value stays as it is, because a directory may have that name by now.
+    // Warn, but keep the value unchanged, because a directory with that name may already exist.
     if (trace !== null) warn(trace);
     return value;
   } catch (error) {
@@ -192,8 +194,8 @@ function readOption(option: AnyOption, found: GivenValue, { problems, warnings }
 }
 
 /**
- * With a file, etcd ignores its variables and flags, and here they count. Warns about a variable that makes a difference,
- * because a unit or an image may have set it, and about a flag that contradicts the file.
+ * With a configuration file, etcd ignores its variables and flags, but Quorate applies them. Warns about a variable
+ * that makes a difference, because a unit or an image may have set it, and about a flag that contradicts the file.
  */
 function besideFile(
   option: AnyOption,
@@ -207,7 +209,7 @@ function besideFile(
   const overridden = entry?.written === null ? null : entry;
   if (overridden === null && found.kind === 'flag') return [];
   const preset = 'default' in option ? option.default : undefined;
-  // What is wrong with a value that is not used does not matter.
+  // The overridden value is not used, so its problems are discarded.
   const other =
     overridden === null ? undefined : readOption(option, overridden, { problems: [], warnings: [] });
   if (isDeepStrictEqual(value ?? preset, other ?? preset)) return [];
@@ -241,7 +243,7 @@ function emptyOptions(given: GivenValues, stated: StatedOptions): readonly Wordi
   });
 }
 
-/** Checks the flags of etcd that are not options. Unsupported ones are problems, and those without effect get warnings. */
+/** Checks etcd's flags that are not options. An unsupported flag is a problem, and a flag without effect a warning. */
 function checkEtcdFlags(given: GivenValues, { problems, warnings }: Findings): void {
   for (const flag of etcdFlags) {
     if (flag.kind === 'same' || flag.kind === 'differs') continue;

@@ -1,7 +1,7 @@
 import { defaultRetention, type RetentionPolicy } from '@quorate/replica/internal';
 import type { ServerConfiguration } from './server-configuration.ts';
 
-/** How much history the member keeps while it leads. Undefined: all that its quota allows. */
+/** How much history the member keeps while it leads. Undefined: as much as its quota allows. */
 export function retentionOf(configuration: ServerConfiguration): RetentionPolicy | undefined {
   const { autoCompaction, usesDefaultRetention = false, quotaCompaction } = configuration;
   return autoCompaction ?? (usesDefaultRetention && quotaCompaction ? defaultRetention : undefined);

@@ -65,7 +65,7 @@ export function riskyValues(
   ];
 }
 
-/** Like in etcd, options about the certificates of callers do not apply to URLs without TLS. */
+/** As in etcd, options that check callers' certificates do not apply to URLs without TLS. */
 function uncheckedCallers(
   checks: readonly OptionKey[],
   option: OptionKey,
@@ -78,7 +78,7 @@ function uncheckedCallers(
   );
 }
 
-/** A member has one peer URL, also where etcd would use several. */
+/** Warns about surplus peer URLs. A member has one peer URL, even where etcd would use several. */
 function unusedPeerUrls(
   { initialCluster, initialAdvertisePeerUrls, peerUrlAlias }: ServerConfiguration,
   stated: StatedOptions,
@@ -99,7 +99,7 @@ function unused(certificate: OptionKey, urls: OptionKey): Advice {
   return advice`the certificate of ${nameOf(certificate)} is not used, because ${nameOf(urls)} has no URL that begins with https://`;
 }
 
-/** Warnings about URLs at which others cannot connect. */
+/** Warnings about advertised URLs that clients or peers cannot connect to. */
 function advertisedInVain(
   option: OptionKey,
   advertised: readonly string[],

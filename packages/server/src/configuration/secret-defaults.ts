@@ -13,7 +13,10 @@ import { options, type StatedOptions } from './options.ts';
 import { findOwnName } from './own-entry.ts';
 import { type Host, thisHost } from './this-host.ts';
 
-/** Adds the options that a member with a cluster secret derives from its entry in the list. Throws `ConfigurationError`. */
+/**
+ * Adds the options that a member with a cluster secret derives from its entry in `initial-cluster`. Throws
+ * `ConfigurationError`.
+ */
 export function withSecretDefaults(
   stated: StatedOptions,
   machine: Host = thisHost,
@@ -47,7 +50,7 @@ export function withSecretDefaults(
   if ('path' in own) refuse(advice`${secret} needs a peer URL with a host and a port, not ${formatUrl(own)}`);
   const listenClientUrls = stated.listenClientUrls ?? clientUrls(own, stated, machine);
   const advertised = networkUrls(stated.listenClientUrls ?? listenClientUrls.slice(0, 1)).map(parseUrl);
-  // Only a member that shows a certificate of the secret may admit itself.
+  // Only a member that presents a certificate signed with the cluster secret may admit itself.
   const admitsItself =
     own.isSecure && stated.peerCertFile === undefined && (stated.discoverySrv ?? '') === '';
   return {
@@ -82,7 +85,10 @@ function checkProtection(stated: StatedOptions, peerUrls: readonly string[]): vo
   }
 }
 
-/** The port below the peer port, also on loopback, where commands look by default. The first URL is for other hosts. */
+/**
+ * The default client URLs, on the port below the peer port. The first URL is for other hosts. The member also listens
+ * on loopback, where commands connect by default.
+ */
 function clientUrls(
   own: HostAddress,
   { initialCluster = [] }: StatedOptions,
@@ -101,7 +107,9 @@ function clientUrls(
   );
 }
 
-/** A name stands for all interfaces: on its own host it often resolves to loopback, and in a new pod not at all. */
+/**
+ * Binds all interfaces for a host name: on its own host a name often resolves to loopback, and in a new pod not at all.
+ */
 function binding(address: HostAddress, machine: Host): HostAddress {
   if (isIP(address.host) !== 0 || /(^|\.)localhost$/.test(address.host)) return address;
   return { ...address, host: machine.addresses().some((each) => isIP(each) === 6) ? '::' : '0.0.0.0' };

@@ -59,12 +59,18 @@ export type ServerConfiguration = Required<
   readonly clientSecurity: TransportSecurity | null;
   /** Null: the member has no certificate for other members, and no `https://` URL. */
   readonly peerSecurity: TransportSecurity | null;
-  /** The member trusts this secret on both ports, and signs its certificate where it has no file. Default: none. */
+  /**
+   * The cluster secret, which both ports trust. If a port has no certificate file, the secret signs its certificate.
+   * Default: none.
+   */
   readonly clusterSecret?: SecretSource;
   readonly tls: TlsParameters;
-  /** Whether the name in the certificate of a gRPC client is that of its user. With one from the cluster secret, it always is. */
+  /**
+   * Whether the name in a gRPC client's certificate identifies its user. The name in a certificate from the cluster
+   * secret always does.
+   */
   readonly clientCertAuth: boolean;
-  /** Whether the certificates of calling members are not compared with their URLs. */
+  /** Whether to skip comparing a connecting peer's certificate with the members' peer URLs. */
   readonly peerSkipClientSanVerification: boolean;
   /** Whether other hosts may be reached without TLS. */
   readonly allowPlaintext: boolean;
@@ -74,13 +80,13 @@ export type ServerConfiguration = Required<
   readonly memoryBudgetBytes?: number;
   /** The shortest silence after which followers replace a leader, in milliseconds. Default: all of `electionTimeout`. */
   readonly electionTimeoutMin?: number;
-  /** A leader hands over to a healthy member with a higher one. Default: 0. */
+  /** A leader hands over to a healthy member with a higher priority. Default: 0. */
   readonly leaderPriority?: number;
-  /** Null: no backups are made. */
+  /** The directory for periodic snapshots. Null: none are saved. */
   readonly backupDir: string | null;
   /** Default: there is no continuous backup. */
   readonly continuousBackup?: ContinuousBackup;
-  /** Whether the member bootstraps an empty cluster although that has a backup with data. Default false. */
+  /** Whether the member bootstraps an empty cluster even if the cluster's backup has data. Default: false. */
   readonly startEmpty?: boolean;
   /** Whether the member bootstraps a cluster only after its backups have answered, however long that takes. Default false. */
   readonly waitForBackup?: boolean;
@@ -90,7 +96,7 @@ export type ServerConfiguration = Required<
   readonly bcryptCost?: number;
   /** The format in which clients of etcd get snapshots. Default: `quorate`. */
   readonly clientSnapshotFormat?: 'quorate' | 'etcd';
-  /** A request that takes more milliseconds is logged. 0 turns that off. Default 100. */
+  /** A request that takes longer than this many milliseconds is logged. 0 turns the logging off. Default: 100. */
   readonly slowRequestThreshold?: number;
   /** Null: there is no audit log. */
   readonly auditLog: string | null;
@@ -103,13 +109,16 @@ export type ServerConfiguration = Required<
   readonly discovery: { readonly domain: string; readonly suffix: string | null } | null;
   /** The advertised peer URL, if `initialCluster` names another host for this member. `discoverMembers` compares both. */
   readonly peerUrlAlias?: string;
-  /** Whether an option has set `initialClusterToken`. The member then joins no cluster with another. Default false. */
+  /**
+   * Whether `initialClusterToken` was set explicitly. If so, the member joins no cluster with another token. Default:
+   * false.
+   */
   readonly hasGivenToken?: boolean;
-  /** The variables and lines that have set options. */
+  /** The environment variable or configuration file line that set each option. */
   readonly origins?: Origins;
   /** Warnings about this configuration, for `quorate doctor`. The member does not log them. */
   readonly warnings?: readonly string[];
-  /** With `initialClusterState` `auto`, the ids count only if `initialCluster` names this member. */
+  /** With `initialClusterState` `auto`, the ids are valid only if `initialCluster` names this member. */
   readonly memberId: MemberId;
   readonly clusterId: bigint;
   /** The initial members, this one included, sorted by id. */
@@ -178,7 +187,7 @@ export function dataDirOf({ dataDir, name = options.name.default }: StatedOption
   return dataDir ?? `${name}.quorate`;
 }
 
-/** The values that the configuration has as they were stated, or by default. A front has no URL by default. */
+/** The options that enter the configuration unchanged, as stated or by default. A front has no URL by default. */
 function withDefaults(stated: StatedOptions): PlainValues {
   const values: Partial<Record<OptionKey, unknown>> = {};
   for (const key of frontOptions) values[key] = stated[key] ?? [];
@@ -275,7 +284,7 @@ function shortestSilence(
       ),
     );
   }
-  // A leader's read lease counts on followers that wait the full timeout.
+  // A leader's read lease relies on followers waiting the full election timeout.
   if (reads === 'lease') return {};
   if (statedMs !== undefined) return { electionTimeoutMin: statedMs };
   if (stated.electionTimeout !== undefined) return {};
@@ -293,7 +302,7 @@ function checkBudget(budgetBytes: number | undefined, requestBytes: number, prob
   );
 }
 
-/** The initial members and this one, which need not be among them if it finds out how to start. */
+/** The initial members plus this member. With `initial-cluster-state` `auto`, this member need not be listed. */
 function withNewcomer(
   own: InitialMember,
   initialMembers: readonly InitialMember[],

@@ -1,4 +1,4 @@
-/** The spellings of booleans and numbers that etcd reads: Go's in flags and variables, and those of YAML 1.1 in files. */
+/** The boolean and number syntax that etcd accepts: Go's in flags and variables, and YAML 1.1's in files. */
 
 /** Reads what Go's `strconv.ParseBool` reads. Null for any other text. */
 export function goBoolean(text: string): boolean | null {
@@ -13,8 +13,8 @@ export function fileBoolean(text: string): boolean | null {
 }
 
 /**
- * Rewrites a whole number such as `0x10`, `+1_000` or `8.589934592e+09` in decimal digits. Any other text is only trimmed.
- * A leading zero does not make a number octal, as it does in Go: `0o` does.
+ * Rewrites a whole number such as `0x10`, `+1_000` or `8.589934592e+09` in decimal digits. Any other text is only
+ * trimmed. Unlike in Go, a leading zero does not make a number octal. Only the prefix `0o` does.
  */
 export function inDecimal(text: string): string {
   const trimmed = text.trim();

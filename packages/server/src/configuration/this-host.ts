@@ -16,7 +16,9 @@ export const thisHost: Host = {
   resolve,
 };
 
-/** Empty if the process may not list them, as in a unit with RestrictAddressFamilies. */
+/**
+ * The host's network interfaces. Empty if the process may not list them, as under systemd's RestrictAddressFamilies.
+ */
 export function interfaces(): readonly NetworkInterfaceInfo[] {
   try {
     return Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
@@ -37,7 +39,7 @@ Promise.allSettled(names.map(tell)).then(() => {
   Atomics.notify(done, 0);
 });`;
 
-/** Reading a configuration is synchronous, and Node.js has no synchronous lookup. So this waits for a thread. */
+/** Blocks on a worker thread, because reading a configuration is synchronous and Node.js has no synchronous lookup. */
 function resolve(names: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, readonly string[]>();
   if (names.length === 0) return found;

@@ -15,7 +15,10 @@ const secretPath = textual({
   },
 });
 
-/** The options for TLS. They have the names of etcd's flags, except `cluster-secret-file`, `allow-plaintext` and `client-cert-allowed-cn`. */
+/**
+ * The TLS options. They have the names of etcd's flags, except `cluster-secret-file`, `allow-plaintext` and
+ * `client-cert-allowed-cn`.
+ */
 export const tlsOptions = {
   clusterSecretFile: derivedOption({
     name: 'cluster-secret-file',

@@ -3,26 +3,26 @@ import type { Problem } from './configuration-error.ts';
 import { isExposed, parseUrl } from './network-address.ts';
 import { type FrontOption, options, type OptionKey, type StatedOptions } from './options.ts';
 
-/** The files with a certificate and with its private key. */
+/** The paths of a certificate and of its private key. */
 export type CertificateFiles = { readonly certificate: string; readonly key: string };
 
-/** Where the cluster secret is. */
+/** The source of the cluster secret. */
 export type SecretSource = {
-  /** The path. With `content`, only a name for messages. */
+  /** The path of the file. If `content` is set, this is only a name for messages. */
   readonly file: string;
-  /** It is a function, so that printing a configuration does not show it. Default: the file is read. */
+  /** Returns the secret. A function keeps the secret out of a printed configuration. Default: `file` is read. */
   readonly content?: () => Uint8Array;
 };
 
-/** How connections are secured: those of clients, or those between members. */
+/** The TLS settings for either client connections or peer connections. */
 export type TransportSecurity = {
-  /** The certificate of this member. Null: the member makes one at each start. */
+  /** The certificate of this member. Null: the member generates a certificate at each start. */
   readonly own: CertificateFiles | null;
-  /** The certificate for connections that this member opens. Null: the same. */
+  /** The certificate for connections that this member opens. Null: the same as `own`. */
   readonly calling: CertificateFiles | null;
-  /** The file with the certificates of CAs, or else that of the cluster secret. Null: callers need no certificate. */
+  /** The CA file, or else the cluster secret file. Null: callers need no certificate. */
   readonly authorities: string | null;
-  /** The file with the list of revoked certificates. */
+  /** The file with the certificate revocation list (CRL). */
   readonly revocations: string | null;
   /** Only callers with a certificate for one of these hosts may connect. `*`: all. */
   readonly allowedHosts: readonly string[];
@@ -32,21 +32,21 @@ export type TransportSecurity = {
 
 type TlsVersion = (typeof options)['tlsMinVersion']['default'];
 
-/** Which TLS is spoken, with clients and between members. */
+/** The TLS parameters that client and peer connections share. */
 export type TlsParameters = {
   readonly minVersion: TlsVersion;
   /** Null: the latest. */
   readonly maxVersion: TlsVersion | null;
-  /** The suites for TLS 1.2, by their names in RFCs. Null: those of Node.js. */
+  /** The cipher suites for TLS 1.2, by their RFC names. Null: the defaults of Node.js. */
   readonly cipherSuites: readonly string[] | null;
-  /** How many years certificates are valid that the member makes for itself. */
+  /** The validity of the member's self-signed certificates, in years. */
   readonly selfSignedYears: number;
 };
 
 type FileKey = Extract<OptionKey, `${string}File`>;
 type UrlKey = FrontOption | 'listenPeerUrls';
 
-/** The options for one kind of connections. */
+/** The names of the TLS options for either client connections or peer connections. */
 type SecurityOptionNames = {
   readonly own: readonly [FileKey, FileKey];
   readonly calling: readonly [FileKey, FileKey] | null;
@@ -80,7 +80,10 @@ export const peerSide: SecurityOptionNames = {
   allowedNames: 'peerCertAllowedCn',
 };
 
-/** Versions and cipher suites are not among them: etcd's sample file, which has no TLS, states those. */
+/**
+ * The options that show that the operator expects protection. TLS versions and cipher suites are not listed, because
+ * etcd's sample file sets them without using TLS.
+ */
 const protectingOptions: readonly OptionKey[] = [
   ...[clientSide, peerSide].flatMap((side) =>
     Object.values(side)
@@ -92,12 +95,12 @@ const protectingOptions: readonly OptionKey[] = [
   'authTokenTtl',
 ];
 
-/** URLs by the options that have them. */
+/** The stated URLs, grouped by option. */
 export type StatedUrls = { readonly [Key in UrlKey]?: readonly string[] };
 
 /**
  * How connections at these URLs are secured. Null if the member has no certificate for them. Adds a problem if a
- * certificate is missing, or if one of the URLs has no TLS although it must: see `plaintextRefusal`.
+ * certificate is missing, or if one of the URLs has no TLS although TLS is required: see `plaintextRefusal`.
  */
 export function transportSecurity(
   side: SecurityOptionNames,
@@ -131,7 +134,7 @@ export function transportSecurity(
     );
   }
   const authorities = stated[side.authorities] ?? stated.clusterSecretFile ?? null;
-  // etcd trusts the system's CAs then, which sign for anybody. Without TLS, `riskyValues` warns instead.
+  // Without a CA file, etcd trusts the system's CAs, which sign for anybody. Without TLS, `riskyValues` warns instead.
   if (secure !== undefined && authorities === null) {
     for (const option of checksOfCallers(side, stated)) {
       report(
@@ -157,8 +160,8 @@ export function transportSecurity(
 }
 
 /**
- * Why the member must not talk to other hosts without TLS. Null if it may. Whoever states certificates or tokens expects
- * protection, so an `http://` URL beside them is probably a mistake.
+ * Why the member must not talk to other hosts without TLS. Null if plaintext is allowed. An operator who configures
+ * certificates or tokens expects protection, so an `http://` URL beside them is probably a mistake.
  */
 export function plaintextRefusal(stated: StatedOptions): Advice | null {
   if (stated.allowPlaintext !== undefined) {
@@ -168,12 +171,15 @@ export function plaintextRefusal(stated: StatedOptions): Advice | null {
   return found === undefined ? null : advice`${nameOf(found)} is set`;
 }
 
-/** The URLs without TLS that other hosts can reach, with their options. Metrics are for those without access to the data. */
+/**
+ * The plaintext URLs that other hosts can reach, each with its option. Metrics URLs are exempt, because they give no
+ * access to the data.
+ */
 export function exposedUrls(urls: StatedUrls): readonly (readonly [UrlKey, string])[] {
   return everyUrl(urls).filter(([option, url]) => option !== 'listenMetricsUrls' && isExposed(parseUrl(url)));
 }
 
-/** The stated options that demand something of the certificate of a caller. */
+/** The stated options that require or check a caller's certificate. */
 export function checksOfCallers(side: SecurityOptionNames, stated: StatedOptions): readonly OptionKey[] {
   return [side.demand, side.revocations, side.allowedHosts, side.allowedNames].filter(
     (option) => !isUnset(stated[option]),

@@ -17,12 +17,12 @@ const securityWords = /tls|ssl|cert|auth|secur|cipher|crl|trust|allow|passw|(?<!
 const placeWords = /data|cluster|discovery/i;
 
 /**
- * Whether a member could be less safe than its file asks for if an unknown key were ignored. `nearest` is the known name
- * that the key resembles. `words` are the key, its section and the keys below it.
+ * Whether ignoring an unknown key could leave the member less safe than its configuration file intends. `nearest` is
+ * the known name that the key resembles. `words` are the key, its section and the keys below it.
  */
 export function isUnsafeToIgnore(nearest: string | null, words: readonly string[]): boolean {
   if (nearest !== null && (guarding.has(nearest) || securityWords.test(nearest))) return true;
-  // `<<` and `config-file` stand for other keys, which could be any.
+  // `<<` and `config-file` pull in other keys, which could be any option.
   const isGuarded = (word: string): boolean => guarding.has(word) || word === '<<' || word === 'config-file';
   return words.some((word) => isGuarded(word) || securityWords.test(word) || placeWords.test(word));
 }

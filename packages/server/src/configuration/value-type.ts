@@ -8,13 +8,13 @@ export type ValueType<T> = {
   readonly description: string;
   /** The placeholder for the value in the help, such as `MS`. */
   readonly placeholder: string;
-  /** All values, if they are a few words. */
+  /** All allowed values, if the type is a choice among a few words. */
   readonly choices?: readonly T[];
   /** The flag may stand without a value, which means `true`. */
   readonly isSwitch?: true;
   /** Parses the value of a flag or an environment variable. */
   readonly parseText: (text: string) => T;
-  /** Parses the value in a configuration file: a text, null, a list (array) or a map (`Map`). */
+  /** Parses the value in a configuration file: a string, null, a list (array) or a map (`Map`). */
   readonly parseFileValue: (value: unknown) => T;
   /** Formats a value so that `parseText` can read it. */
   format(value: T): string;
@@ -73,7 +73,7 @@ export const memberName: ValueType<string> = textual({
   format: (value) => value,
 });
 
-/** A DNS name, or a part of one. Like in etcd, empty means none. */
+/** A DNS name, or a part of one. As in etcd, an empty string means none. */
 export function dnsName(pattern: RegExp, placeholder: string, example: string): ValueType<string> {
   return textual({
     description: `a name in DNS, such as \`${example}\``,
@@ -86,7 +86,7 @@ export function dnsName(pattern: RegExp, placeholder: string, example: string): 
   });
 }
 
-/** Several values, separated by commas. A file may have a list instead. `empty` is the value of an empty text. */
+/** Several values, separated by commas. A file may have a list instead. `empty` is the result for an empty string. */
 export function listOf(items: {
   readonly description: string;
   readonly placeholder: string;
@@ -143,14 +143,17 @@ const byteUnits: ReadonlyMap<string, number> = new Map([
   ['Ti', 1024 ** 4],
 ]);
 
-/** A size in bytes, as a number or with a binary unit: `1572864`, `1.5MiB`, or `1.5Mi` as in Kubernetes. Rounds up to whole bytes. */
+/**
+ * A size in bytes, as a number or with a binary unit: `1572864`, `1.5MiB`, or `1.5Mi` as in Kubernetes. Rounds up to
+ * whole bytes.
+ */
 export function byteSize(range: { min: number; max: number }): ValueType<number> {
   const { min, max } = range;
   const limits = `${formatBytes(min)} to ${formatBytes(max)}`;
   const parseText = (value: string): number => {
     const match = /^([0-9]+)(?:\.([0-9]+))? ?([KMGT]i|)B?$/.exec(inDecimal(value));
     const [, whole, fraction = '', unit = ''] = match ?? [];
-    // In `1.5`, the unit was forgotten. Rounding would turn that into a size of two bytes.
+    // A value such as `1.5` has probably lost its unit. Rounding would turn it into a size of two bytes.
     const lacksUnit = unit === '' && /[1-9]/.test(fraction);
     const bytes =
       whole === undefined || lacksUnit ? Number.NaN : roundedUp(whole, fraction, byteUnits.get(unit) ?? 1);
@@ -168,13 +171,16 @@ export function byteSize(range: { min: number; max: number }): ValueType<number>
   };
 }
 
-/** Multiplies the digits of a decimal number by a unit. It uses integers, because a floating-point product can miss a byte. */
+/**
+ * Multiplies the digits of a decimal number by a unit. It uses integers, because a floating-point product can be off by
+ * a byte.
+ */
 function roundedUp(whole: string, fraction: string, unitBytes: number): number {
   const scale = 10n ** BigInt(fraction.length);
   return Number((BigInt(whole + fraction) * BigInt(unitBytes) + scale - 1n) / scale);
 }
 
-/** Like in etcd, 0 means the default. */
+/** As in etcd, 0 means the default. */
 export function zeroForDefault(type: ValueType<number>, defaultValue: number): ValueType<number> {
   const orDefault = (parsed: number): number => (parsed === 0 ? defaultValue : parsed);
   return {
@@ -187,7 +193,10 @@ export function zeroForDefault(type: ValueType<number>, defaultValue: number): V
 
 const unitNames = { ms: 'milliseconds', s: 'seconds', m: 'minutes', h: 'hours' } as const;
 
-/** A time in milliseconds, in the format of `parseDuration`. The default of `plainUnit` is seconds. */
+/**
+ * A time in milliseconds, in the format of `parseDuration`. `plainUnit` is the unit of a number without one, by default
+ * seconds.
+ */
 export function duration(range: {
   minMs: number;
   maxMs: number;
@@ -219,11 +228,11 @@ export const retention: ValueType<Retention> = textual({
   description: 'whole number, or time with units `s`, `m` or `h`',
   placeholder: 'NUMBER|TIME',
   parseText: (value) => {
-    // `1.0` stays, and means a second.
+    // `1.0` is not normalized to `1`: it is parsed as a duration of one second.
     const text = value.includes('.') && !/e/i.test(value) ? value.trim() : inDecimal(value);
     if (text.startsWith('-')) throw new MalformedValue(`"${value}" is negative; give 0 to keep everything`);
     if (!/^[0-9]+$/.test(text)) {
-      // Like in etcd, a time of 0 turns compaction off.
+      // As in etcd, a time of 0 turns compaction off.
       if (!/[1-9]/.test(text) && parseDuration(text, 's') === 0) return { kind: 'number', number: 0 };
       return { kind: 'time', ms: retentionTime.parseText(text) };
     }
@@ -258,7 +267,7 @@ export function choice<const Word extends string>(
   });
 }
 
-/** Completes a type whose values look the same in a file and on the command line. */
+/** Adds `parseFileValue` to a type whose values look the same in a file and on the command line. */
 export function textual<T>(type: Omit<ValueType<T>, 'parseFileValue'>): ValueType<T> {
   return { ...type, parseFileValue: (value) => type.parseText(scalarText(value)) };
 }

@@ -13,9 +13,12 @@ export type YamlEntry = {
 const aliasesMax = 64;
 const mergeDepthMax = 2;
 
-/** Reads the maps of a YAML or JSON file as etcd does: with aliases and merged maps, and only from the first document. */
+/**
+ * Reads the maps of a YAML or JSON file as etcd does: it resolves aliases and merge keys (`<<`), and reads only the
+ * first document.
+ */
 export class YamlEntries {
-  /** If there are any, the file cannot be read. */
+  /** If this list is not empty, the file cannot be read. */
   readonly problems: ConfigurationProblem[] = [];
   readonly warnings: string[] = [];
   readonly #path: string;
@@ -44,12 +47,12 @@ export class YamlEntries {
     this.#resolveAliases();
   }
 
-  /** The node of the whole file. Null if it is empty. */
+  /** The root node. Null if the file is empty. */
   get root(): unknown {
     return this.#document.contents;
   }
 
-  /** The entries of a map in their order, after those that `<<` adds. Null if the node is no map. */
+  /** The entries of a map in file order, preceded by the entries that `<<` merges in. Null if the node is not a map. */
   entriesOf(node: unknown, depth = 0): readonly YamlEntry[] | null {
     const map = this.#resolve(node);
     if (!isMap(map)) return null;
@@ -58,7 +61,7 @@ export class YamlEntries {
       place: this.#place(isScalar(key) ? key.range?.[0] : map.range?.[0]),
       node: this.#resolve(value),
     }));
-    // A `<<` that is left over is reported as an unknown key.
+    // A `<<` that is not merged stays an entry, and is reported as an unknown key.
     const isMerge = ({ key, node: value }: YamlEntry): boolean =>
       key === '<<' && depth < mergeDepthMax && (isMap(value) || isSeq(value));
     const merged = new Map<string, YamlEntry>();
@@ -73,8 +76,9 @@ export class YamlEntries {
   }
 
   /**
-   * The value of a node: null, a text, a list, or a map with text keys. A scalar keeps its original text, so that `007`
-   * means the same as on the command line. No option has lists or maps within them, so those are left empty.
+   * The value of a node: null, a string, a list, or a map with string keys. A scalar keeps its source text, so that
+   * `007` means the same as on the command line. No option takes nested lists or maps, so nested collections are left
+   * empty.
    */
   valueOf(node: unknown): unknown {
     if (isSeq(node)) return node.items.map((item) => flatValue(this.#resolve(item)));
@@ -122,7 +126,7 @@ export class YamlEntries {
   }
 }
 
-/** A character that looks like a space, but is none to YAML. The parser's error does not name it. */
+/** Finds a character that looks like a space but is not a space to YAML. The parser's error does not name it. */
 function invisibleCause(content: string): string | null {
   for (const [index, line] of content.split('\n').entries()) {
     // JSON may be indented with tabs.
