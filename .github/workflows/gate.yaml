@@ -18,6 +18,8 @@ jobs:
   unit:
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
+    # These jobs have never run. Remove this line when both have passed, so that a failure blocks a release.
+    continue-on-error: true
     strategy:
       fail-fast: false
       matrix:

@@ -16,7 +16,9 @@ async function open(context: TestContext): Promise<CertificateDirectory> {
   return new CertificateDirectory(join(parent, 'certs'));
 }
 
-test('only the owner can read keys', async (context) => {
+test('only the owner can read keys', {
+  skip: process.platform === 'win32' && 'it needs file modes',
+}, async (context) => {
   const directory = await open(context);
   assert.equal(await directory.hasAuthority(), false);
   await directory.createAuthority();

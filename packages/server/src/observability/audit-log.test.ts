@@ -44,7 +44,7 @@ describe('the audit log', () => {
     for (const name of names) log.record(event(name));
     await log.close();
     assert.deepEqual(await read(), names);
-    assert.equal((await stat(file)).mode & 0o777, 0o600);
+    if (process.platform !== 'win32') assert.equal((await stat(file)).mode & 0o777, 0o600);
     log.record(event('too late'));
   });
 

@@ -25,7 +25,7 @@ async function withSecret(context: TestContext) {
 test('a secret is private, is never overwritten, and is not taken for a path', async (context) => {
   const { run, path, secrets } = await withSecret(context);
   const line = secrets()[0].reveal();
-  assert.equal((await stat(path('s'))).mode & 0o777, 0o600);
+  if (process.platform !== 'win32') assert.equal((await stat(path('s'))).mode & 0o777, 0o600);
   assert.match(await run('secret create s'), /exists/);
   assert.equal(secrets()[0].reveal(), line);
   assert.match(
@@ -50,7 +50,7 @@ test('the steps of a rotation can be repeated, but not skipped', async (context)
   assert.deepEqual(await after('switch'), [next, old]);
   assert.match(await run('secret rotate add s'), /next step .* is "finish"/);
   assert.deepEqual(await after('finish'), [next]);
-  assert.equal((await stat(path('s'))).mode & 0o777, 0o640);
+  if (process.platform !== 'win32') assert.equal((await stat(path('s'))).mode & 0o777, 0o640);
 });
 
 test('a client gets files that outlast the rotation, and no key of the CA', async (context) => {

@@ -20,7 +20,9 @@ async function firstLine(variables: Readonly<Record<string, string>>): Promise<s
   return line.promise;
 }
 
-test('systemd-notify says that the member is ready, and its failure is logged', async () => {
+const skip = process.platform === 'win32' && 'it runs a shell script';
+
+test('systemd-notify says that the member is ready, and its failure is logged', { skip }, async () => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-test-'));
   try {
     const program = join(directory, 'systemd-notify');

@@ -83,7 +83,7 @@ test('the history file is private, and has no repetitions and no secrets', async
     first.add(line);
   assert.equal(await first.save(), null);
   assert.equal(await readFile(file, 'utf8'), 'get a\nget b\nget a\n');
-  assert.equal((await stat(file)).mode & 0o777, 0o600);
+  if (process.platform !== 'win32') assert.equal((await stat(file)).mode & 0o777, 0o600);
   assert.deepEqual((await History.load(file)).newestFirst, ['get a', 'get b']);
   assert.match((await new History(join(file, 'impossible')).save()) ?? '', /ENOTDIR|EEXIST/);
 });

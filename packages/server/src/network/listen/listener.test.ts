@@ -7,12 +7,13 @@ import { SystemClock } from '../../platform/system-clock.ts';
 import { Listener } from './listener.ts';
 
 const clock = new SystemClock();
+const skip = process.platform === 'win32' && 'it needs Unix sockets';
 
 async function listen(file: string): Promise<Listener> {
   return Listener.open({ urls: [`unix://${file}`], option: 'listen-client-urls', connectionsMax: 10, clock });
 }
 
-test('only a Unix socket of a killed process is replaced', async (context) => {
+test('only a Unix socket of a killed process is replaced', { skip }, async (context) => {
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-listener-'));
   context.after(async () => rm(directory, { recursive: true }));
   const [socket, left, document] = ['s', 'left', 'document'].map((name) => path.join(directory, name));
