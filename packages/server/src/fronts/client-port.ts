@@ -12,16 +12,16 @@ import { openHttp } from './http/http-api.ts';
 import type { HttpResponse } from './http-messages.ts';
 import { PlainApi } from './plain/plain-api.ts';
 
-/** The most calls at a time on one connection. */
+/** The maximum number of concurrent calls on one connection. */
 const connectionCallsMax = 2_048;
-/** A request in JSON may be larger by this factor, because it has bytes in base64. */
+/** A JSON request may exceed the message size by this factor, because JSON encodes bytes in base64. */
 const jsonExpansion = 1.5;
-/** The time that a client of HTTP has to send a request, in milliseconds. */
+/** The time that an HTTP client has to send a request body, in milliseconds. */
 const bodyTimeoutMs = 10_000;
-/** The value is etcd's. */
+/** The interval of gRPC keepalive pings, the same as in etcd. */
 const keepaliveIntervalMs = 2 * 60 * 60 * 1000;
 
-/** Opens what etcd's clients expect on one port: gRPC, and both versions of HTTP with the JSON gateway. */
+/** Opens what etcd's clients expect on one port: gRPC, and the JSON gateway over HTTP/1.1 and HTTP/2. */
 export function openClientPort(context: FrontContext): Front {
   const { api, clock, connections } = context;
   const { messageMaxBytes, memory } = api;
@@ -46,11 +46,14 @@ export type ClientPortOptions = {
   readonly connections: FairPool;
   readonly http1: Front;
   readonly http2: Front;
-  /** The time that a client has to send the first byte, in milliseconds. Balancers open connections before they need them. */
+  /**
+   * The time that a client has to send the first byte, in milliseconds. Load balancers open connections before they
+   * need them.
+   */
   readonly silenceMaxMs: number;
 };
 
-/** Passes each connection to the front for the protocol that its first bytes show. */
+/** Detects a connection's protocol from its first bytes, and passes the connection to the matching front. */
 export class ClientPort implements Front {
   readonly #options: ClientPortOptions;
   readonly #connections: ConnectionPool;

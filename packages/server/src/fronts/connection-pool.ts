@@ -3,7 +3,7 @@ import type { FairPool } from '@quorate/api/internal';
 import { IdleConnections } from '../network/listen/idle-connections.ts';
 import { isSecure } from '../network/tls/is-secure.ts';
 
-/** Admits the connections of a port that serves HTTP. Idle ones make room for a new one that would be refused. */
+/** Admits the connections of an HTTP port. Before it refuses a new connection, it closes idle ones to make room. */
 export class ConnectionPool {
   readonly #shares: FairPool;
   readonly #idle = new IdleConnections();
@@ -13,8 +13,8 @@ export class ConnectionPool {
   }
 
   /**
-   * Counts a connection until it closes. Closes it, and returns false, if its address has its share already. One with TLS
-   * counts as four, because it takes more memory.
+   * Counts a connection until it closes. If the client's address has used up its share, closes the connection and
+   * returns false. A TLS connection counts as four, because it takes more memory.
    */
   admit(socket: Socket): boolean {
     while (!this.#shares.take(socket, isSecure(socket) ? 4 : 1)) {

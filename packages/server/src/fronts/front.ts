@@ -6,13 +6,16 @@ import type { MetricsText } from '../observability/metrics/member-registry.ts';
 import { isSecure } from '../network/tls/is-secure.ts';
 import type { HttpResponse } from './http-messages.ts';
 
-/** Carries the API in one protocol. It only translates: limits, permissions, metrics and the audit log are the API's. */
+/**
+ * Serves the API in one protocol. A front only translates: the API handles limits, permissions, metrics and the audit
+ * log.
+ */
 export interface Front {
   /** Takes a connection, after its TLS handshake if it has one. */
   accept(socket: Socket): void;
   /** Answers an HTTP request that another front has received. Absent if the protocol is not HTTP. */
   answer?(response: HttpResponse): void;
-  /** Takes no more requests, and closes each connection when its requests are answered. Called once. */
+  /** Stops accepting requests, and closes each connection when its requests are answered. Called once. */
   stop(): void;
 }
 
@@ -24,7 +27,7 @@ export type FrontOptions = ApiOptions & {
   readonly budget: MemoryBudget;
   /** The response to `/metrics`. */
   readonly metrics: () => Promise<MetricsText>;
-  /** For the member of a shared directory, whose host the console names. */
+  /** Set for the member of a shared directory. Describes the hosting process for the console. */
   readonly directoryHost?: { describe(): object } | undefined;
 };
 
@@ -36,8 +39,8 @@ export type FrontContext = FrontOptions & {
 };
 
 /**
- * Counts a connection until it closes. Closes it, and returns false, if its address has its share already. One with TLS
- * counts as four, because it takes more memory.
+ * Counts a connection until it closes. If the client's address has used up its share, closes the connection and returns
+ * false. A TLS connection counts as four, because it takes more memory.
  */
 export function admitConnection(connections: FairPool, socket: Socket): boolean {
   const amount = isSecure(socket) ? 4 : 1;

@@ -16,7 +16,7 @@ const fronts: Readonly<Record<FrontOption, OpenFront>> = {
   memcachedUrl: (context) => new MemcachedServer(context),
 };
 
-/** The API of a member, and those of its fronts that are in use. */
+/** A member's API, and the fronts that have been opened for it. */
 export class Fronts {
   readonly api: Api;
   readonly #context: FrontContext;

@@ -6,12 +6,12 @@ import type { HttpExchange } from '@quorate/grpc/internal';
 
 type ResponseHeaders = Readonly<Record<string, string | number>>;
 
-/** What the routes use of Node's request, so that they serve both versions of HTTP. */
+/** The part of Node's request that the routes use. With this type, the same routes serve HTTP/1.1 and HTTP/2. */
 export type HttpRequest = Readable &
   Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'socket' | 'httpVersionMajor'> &
   Partial<Pick<IncomingMessage, 'complete'>>;
 
-/** What the routes use of Node's response. */
+/** The part of Node's response that the routes use. */
 export interface HttpResponse {
   readonly req: HttpRequest;
   readonly destroyed: boolean;
@@ -19,11 +19,14 @@ export interface HttpResponse {
   readonly writableEnded: boolean;
   readonly writableFinished: boolean;
   readonly writableNeedDrain: boolean;
-  /** The route has reserved memory for what it writes next, so HTTP/2 does not count it again. */
+  /** Whether the route has reserved memory for its next write. If so, HTTP/2 does not count those bytes again. */
   isReserved?: boolean;
   setHeader(name: string, value: string): void;
   writeHead(status: number, headers: ResponseHeaders): void;
-  /** Whoever waits for `written` before the next write holds so little that it needs no memory of the pool. */
+  /**
+   * A caller that passes `written` waits for it before the next write. It buffers so little that the write is not
+   * charged to the memory pool.
+   */
   write(data: string | Uint8Array, written?: () => void): void;
   end(body?: string | Uint8Array): void;
   destroy(): void;
@@ -31,7 +34,7 @@ export interface HttpResponse {
   off(event: 'drain' | 'close', listener: () => void): this;
 }
 
-/** Gives an exchange of HTTP/2 the shape of Node's response, with the request as `req`. */
+/** Adapts an HTTP/2 exchange to the shape of Node's response, with the request as `req`. */
 export class Http2Response extends EventEmitter implements HttpResponse {
   readonly req: HttpRequest;
   headersSent = false;
@@ -92,7 +95,10 @@ export class Http2Response extends EventEmitter implements HttpResponse {
   }
 }
 
-/** The request comes with the socket and not with the gRPC connection, so a certificate is no login for it. */
+/**
+ * The request carries the socket and not the gRPC connection, so a client certificate does not authenticate the
+ * request.
+ */
 function requestOf({ fields, body }: HttpExchange, socket: Socket): HttpRequest {
   const all = new Map<string, string>();
   for (const [name, value] of fields) all.set(name, all.has(name) ? `${all.get(name)}, ${value}` : value);

@@ -6,15 +6,15 @@ const { put, deleteRange, txn } = kvService.methods;
 const gatewayWrites = /^\/v3(beta)?\/(kv\/(put|deleterange|txn))(\?|$)/;
 
 /**
- * Whether this is a write of keys over HTTP/1.1. Such requests of one connection run at the same time, so their routes must
- * enter the `ProposalOrder` before they wait for anything.
+ * Whether the request writes keys over HTTP/1.1. Pipelined writes of one connection run concurrently, so their routes
+ * must enter the `ProposalOrder` before they await anything.
  */
 export function isOrderedWrite({ method, url = '', httpVersionMajor }: HttpRequest): boolean {
   if (httpVersionMajor !== 1 || method === 'GET' || method === 'HEAD') return false;
   return url.startsWith('/kv/') || gatewayWrites.test(url);
 }
 
-/** Whether such a request of the gateway reads, too. It then runs alone, because its answer may be large. */
+/** Whether an ordered write of the gateway also reads. Such a request runs alone, because its response may be large. */
 export function alsoReads(path: string, bytes: Uint8Array): boolean {
   if (path === put.path) return put.request.decode(bytes).prevKv;
   if (path === deleteRange.path) return deleteRange.request.decode(bytes).prevKv;

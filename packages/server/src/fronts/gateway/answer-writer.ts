@@ -1,14 +1,17 @@
 import { noRoomForAnswer, type Reservation } from '@quorate/api/internal';
 import type { HttpResponse } from '../http-messages.ts';
 
-/** Such answers take no memory of the pool. A larger one takes twice its size: as protobuf, and as text. */
+/**
+ * A response up to this size is not charged to the memory pool. A larger response is charged twice its size: once as
+ * protobuf, and once as text.
+ */
 const smallAnswerBytes = 16 * 1024;
-/** The time in which a client must read something of a large answer, in milliseconds. */
+/** The timeout for a client that reads nothing of a large response, in milliseconds. */
 const unreadMaxMs = 60_000;
 
 /**
- * Reserves memory for an answer of about `bytes`, calls `send`, and waits until the client has room for more. Rejects with
- * an ApiError if there is no memory.
+ * Reserves memory for a response of about `bytes`, calls `send`, and waits until the client has room for more. Rejects
+ * with an ApiError if there is no memory.
  */
 export async function writeAnswer(
   response: HttpResponse,
@@ -29,8 +32,8 @@ export async function writeAnswer(
 }
 
 /**
- * Writes a piece of a watch, and waits until it has left or the connection is closed. So a client that stalls holds one piece,
- * for as long as it likes.
+ * Writes a piece of a watch stream, and waits until the piece has been sent or the connection is closed. There is no
+ * timeout, because a stalled client holds only this one piece in memory.
  */
 export async function writePiece(response: HttpResponse, piece: Uint8Array): Promise<void> {
   const { socket } = response.req;
@@ -42,14 +45,14 @@ export async function writePiece(response: HttpResponse, piece: Uint8Array): Pro
   response.off('close', done);
 }
 
-/** Resolves when the connection has room again, the response has left, or the connection is closed. */
+/** Resolves when the connection has room again, the response has been sent, or the connection is closed. */
 async function drained(response: HttpResponse, hasTimeLimit: boolean): Promise<void> {
-  // In HTTP/2, the stream has a time limit of its own.
+  // An HTTP/2 stream has its own timeout.
   const socket = response.req.httpVersionMajor === 1 ? response.req.socket : null;
   if (response.destroyed || socket?.destroyed === true) return;
   const { promise, resolve } = Promise.withResolvers<void>();
   response.once('drain', resolve).once('close', resolve);
-  // The HTTP server closes a connection at its timeout.
+  // The HTTP server closes the connection when the socket times out.
   if (hasTimeLimit) socket?.setTimeout(unreadMaxMs);
   await promise;
   response.off('drain', resolve).off('close', resolve);

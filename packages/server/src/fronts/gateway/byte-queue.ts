@@ -2,8 +2,8 @@ const roomMinBytes = 1024;
 const noRoom = Buffer.alloc(0);
 
 /**
- * A buffer to which bytes are added at the end and removed at the front. A client may send each byte alone, so the
- * buffer doubles its size when it is full. Each byte is then copied only a few times.
+ * A buffer to which bytes are added at the end and removed at the front. The buffer doubles its size when it is full,
+ * so each byte is copied only a few times, even if a client sends one byte at a time.
  */
 export class ByteQueue {
   #room: Buffer = noRoom;

@@ -25,9 +25,9 @@ export type GatewayOptions = {
   readonly clock: Clock;
   /** The largest request, in bytes of JSON. */
   readonly bodyMaxBytes: number;
-  /** The time in which the request of a unary call must be complete, in milliseconds. */
+  /** The timeout for receiving the request of a unary call, in milliseconds. */
   readonly bodyTimeoutMs: number;
-  /** The bytes for requests that are being received or executed, and for answers that were not read. */
+  /** The memory pool for requests that are being received or executed, and for responses that are still unread. */
   readonly memory: FairPool;
   readonly order: ProposalOrder;
 };
@@ -36,20 +36,20 @@ export type GatewayOptions = {
 type JsonMethod = {
   readonly method: ApiMethod;
   readonly encodeRequest: (text: string) => Uint8Array;
-  /** Works in steps, because the response may be long. */
+  /** Converts a response to JSON in slices, because the response may be long. */
   readonly decodeResponse: (bytes: Uint8Array) => ReturnType<typeof jsonText>;
 };
 
-/** The path of etcd's gateway, and its path before etcd 3.4. */
+/** The path prefix of etcd's gateway: `/v3/`, or `/v3beta/` as before etcd 3.4. */
 export const prefixes = /^\/v3(beta)?\//;
 
 /**
- * Serves the API as JSON over HTTP, like etcd's gateway. A request is a POST, the response is one object, and a
- * stream has one object a line. The methods and guards are the same as for gRPC.
+ * Serves the API as JSON over HTTP, like etcd's gateway. A request is a POST, the response is one object, and a stream
+ * has one object per line. The methods and guards are the same as for gRPC.
  */
 export class Gateway {
   readonly #options: GatewayOptions;
-  /** Writing long responses takes turns. */
+  /** Long responses take turns at being converted to JSON. */
   readonly #turns: ReadTurns;
   readonly #methods: ReadonlyMap<string, JsonMethod>;
 
@@ -149,7 +149,7 @@ export class Gateway {
     } finally {
       writeTurn?.end();
       held.resize(0);
-      // No line with an error can follow a part of another.
+      // An error line cannot follow an incomplete line, so abort the response instead.
       if (isWithinLine) response.destroy();
     }
   }
@@ -202,7 +202,7 @@ function fail(response: HttpResponse, error: ApiError): void {
   }
   const { httpStatus, body } = failureOf(error);
   response.setHeader('quorate-outcome', error.outcome);
-  // Do not read the rest of the request. HTTP/2 resets the stream instead.
+  // Close the connection to avoid reading the rest of the request. HTTP/2 resets the stream instead.
   if (response.req.complete === false) response.setHeader('connection', 'close');
   answerPlainly(response, httpStatus, body);
 }

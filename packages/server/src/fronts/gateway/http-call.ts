@@ -10,7 +10,7 @@ export class HttpCall implements IncomingCall {
   readonly timeoutMs: number | null;
   readonly signal: AbortSignal;
   readonly connection: Connection;
-  /** Proposes the write of a request that may be pipelined. */
+  /** Proposes this request's write in order with the other pipelined writes of its connection. */
   batch: WriteTurn | undefined = undefined;
   readonly #request: HttpRequest;
 

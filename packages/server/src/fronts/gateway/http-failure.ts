@@ -1,6 +1,6 @@
 import { type ApiError, httpStatuses, statusNumbers } from '@quorate/api/internal';
 
-// An import would load all that the module loads on demand, such as its WebSocket client, at each start of a member.
+// An `import` would load the module's lazy parts, such as its WebSocket client, at each start of a member.
 const { STATUS_CODES } = process.getBuiltinModule('node:http');
 
 /** A failure as a response of the gateway. */

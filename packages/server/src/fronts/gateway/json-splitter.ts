@@ -14,7 +14,7 @@ const space = new Set([0x20, 0x09, 0x0a, 0x0d]);
 export class JsonSplitter {
   readonly #maxBytes: number;
   readonly #held = new ByteQueue();
-  /** The number of held bytes that were read already. */
+  /** The number of buffered bytes that have already been scanned. */
   #seen = 0;
   #depth = 0;
   #isInString = false;

@@ -7,7 +7,7 @@ import type { HttpRequest } from '../http-messages.ts';
 export type BodyLimits = {
   /** The largest body in bytes. In a stream, the largest object. */
   readonly maxBytes: number;
-  /** Holds the memory for what is being received. It is empty afterwards. */
+  /** Reserves memory for the bytes being received. The memory is released when reading ends. */
   readonly reservation: Reservation;
 };
 

@@ -2,7 +2,10 @@ import type { WatchFormat } from '@quorate/api/internal';
 import type { Event, WatchResponse } from '@quorate/protocol';
 import { toJson } from '@quorate/protocol/json';
 
-/** The lines of `/v3/watch`. The events are the last field of a response, so they can be put into the text of the others. */
+/**
+ * Formats the lines of `/v3/watch`. The events are the last field of a response, so their JSON can be spliced in after
+ * the other fields.
+ */
 export const watchJson: WatchFormat = {
   whole: (response) => `{"result":${jsonOf(response)}}\n`,
   around: (response) => [`{"result":${jsonOf(response).slice(0, -1)},"events":[`, ']}}\n'],

@@ -7,8 +7,9 @@ type Gate = Pick<ReadyGate, 'isClosed' | 'passConnection'>;
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
 /**
- * All that grpc-go sends before it has the server's SETTINGS: the preface, and SETTINGS that are empty or have only
- * MAX_HEADER_LIST_SIZE, with any value. grpc-js and all releases of Quorate's client set INITIAL_WINDOW_SIZE.
+ * The bytes that grpc-go sends before it receives the server's SETTINGS: the preface, and a SETTINGS frame that is
+ * empty or has only MAX_HEADER_LIST_SIZE, with any value. grpc-js and all releases of Quorate's client set
+ * INITIAL_WINDOW_SIZE, so they do not match.
  */
 const goHandshakes = [
   { fixed: Buffer.concat([preface, Buffer.from('000000040000000000', 'hex')]), valueBytes: 0 },
@@ -16,11 +17,12 @@ const goHandshakes = [
 ];
 
 /**
- * Delays the HTTP/2 handshake with clients in Go for a moment while the member is not ready. etcd delays it until it is
- * ready, but then cannot be asked what is wrong.
+ * Briefly delays the HTTP/2 handshake with Go clients while the member is not ready. etcd delays the handshake until it
+ * is ready, so nobody can ask it what is wrong meanwhile.
  *
- * etcd's client for Go spreads its calls over all endpoints that have completed the handshake, and retries no write at
- * another one. A client that sends anything else, such as a request, gets the handshake at once.
+ * The delay is needed because etcd's Go client spreads its calls over all endpoints that have completed the handshake,
+ * and never retries a write at another endpoint. A client that sends anything but grpc-go's handshake, such as a
+ * request, is served at once.
  */
 export class HandshakeGate implements Front {
   readonly #gate: Gate;
@@ -55,7 +57,7 @@ export class HandshakeGate implements Front {
       await this.#gate.passConnection({ signal: waiting.signal, connection: socket });
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      // There is no call to refuse yet. The client connects again.
+      // There is no call to refuse yet, so close the connection. The client will reconnect.
       if (!waiting.signal.aborted) socket.destroy();
     }
     socket.off('readable', look).off('close', stop);

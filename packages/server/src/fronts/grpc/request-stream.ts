@@ -1,6 +1,6 @@
 import type { ServerCall } from '@quorate/grpc/server';
 
-/** The requests of a call, as methods take them: those together that have come at the same time. */
+/** The requests of a streaming call, as the API methods take them: in batches of requests that arrived together. */
 export class RequestStream implements AsyncIterableIterator<readonly Uint8Array[]> {
   /** Whether the method has taken a request. */
   hasBegun = false;

@@ -1,9 +1,12 @@
 import { type FairPool, Reservation, type WatchPiece } from '@quorate/api/internal';
 import type { ServerCall } from '@quorate/grpc/server';
 
-/** Sends the pieces of a watch. For a client that compresses, it first joins those of a message, if there is memory for that. */
+/**
+ * Sends the pieces of a watch stream. If the client uses compression, the pieces of each message are joined first,
+ * provided that there is memory for the whole message.
+ */
 export class WatchSender {
-  /** Whether the client has a part of a message, so that no status can follow. */
+  /** Whether a message has been sent only in part. No gRPC status can follow a partial message. */
   isWithinMessage = false;
   readonly #call: ServerCall;
   readonly #isCompressed: boolean;
@@ -30,7 +33,7 @@ export class WatchSender {
     }
     this.#parts.push(...piece.parts);
     if (piece.isPartial) return;
-    // From here on, the call counts what its client has not read.
+    // From here on, the call accounts for the memory of the bytes that its client has not read.
     const sent = this.#call.send(Buffer.concat(this.#parts));
     this.close();
     return sent;
@@ -42,5 +45,5 @@ export class WatchSender {
   }
 }
 
-/** A larger message is sent as it is. */
+/** A larger message is not joined, but sent piece by piece. */
 const joinedMaxBytes = 4 * 1024 * 1024;

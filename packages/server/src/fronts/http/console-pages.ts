@@ -6,7 +6,7 @@ import { memberOrigins } from './member-origins.ts';
 import type { HttpRequest } from '../http-messages.ts';
 
 /**
- * What the pages may do: load what this member serves, and call the members. A fault in a page can then neither run
+ * The pages may only load what this member serves, and call the cluster's members. So a bug in a page can neither run
  * foreign code nor send data elsewhere.
  */
 function contentSecurityPolicy(origins: readonly string[]): string {
@@ -26,8 +26,8 @@ export const consolePath = '/console/';
 
 /**
  * Serves the console at `/console/`. Its files are the same for everybody and contain no data, so they need no login:
- * the pages get all data from the JSON gateway. `member.json` tells a page who answers before it sends a token, and
- * which members it may turn to.
+ * the pages get all data from the JSON gateway. `member.json` identifies this member before a page sends it a token,
+ * and lists the members that the page may fail over to.
  */
 export class ConsolePages {
   readonly #member: FrontContext['member'];
@@ -40,7 +40,7 @@ export class ConsolePages {
 
   /** Answers a request for the console, or returns null if it is for something else. */
   async answer(request: HttpRequest, path: string): Promise<Answer | null> {
-    // Relative to the path, because a proxy may serve the member under another one.
+    // The redirect is relative, because a proxy may serve the member under a path prefix.
     if (path === '/console' || (path === '/' && isFromBrowser(request))) return redirect('console/');
     if (!path.startsWith(consolePath)) return null;
     if (request.method !== 'GET' && request.method !== 'HEAD') {
@@ -92,7 +92,7 @@ async function loadFiles(): Promise<ReadonlyMap<string, ConsoleFile> | null> {
 function answerFile({ headers: asked }: HttpRequest, file: ConsoleFile, policy: string): Answer {
   const { contentType, etag } = file;
   const headers = {
-    // Browsers ask each time whether the file has changed. So they never mix the files of two releases.
+    // Browsers revalidate the file on each use, so they never mix the files of two releases.
     'cache-control': 'no-cache',
     'content-security-policy': policy,
     'referrer-policy': 'no-referrer',

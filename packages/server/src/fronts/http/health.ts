@@ -21,13 +21,19 @@ export type HealthOptions = {
   readonly timeoutMaxMs: number;
 };
 
-/** The time for a linearizable read at a member that is not ready. It may lack a leader for long, and probes are brief. */
+/**
+ * The timeout of a linearizable read at a member that is not ready. Such a member may lack a leader for a long time,
+ * and probes have short timeouts.
+ */
 const startingTimeoutMs = 250;
 
-/** Rejects with the problem. */
+/** A health check. It fails by rejecting with an error that describes the problem. */
 type Check = (options: HealthOptions) => Promise<void>;
 
-/** etcd's probes with its checks, and `disk`. `/livez` checks whether the process works, `/readyz` whether it can serve. */
+/**
+ * etcd's probes with etcd's checks, plus the check `disk`. `/livez` checks whether the process works, `/readyz` whether
+ * it can serve.
+ */
 export const probes: Readonly<Record<string, readonly (readonly [string, Check])[]>> = {
   '/livez': [
     ['serializable_read', serializableRead],

@@ -10,7 +10,7 @@ import { WebAccess } from './web-access.ts';
 import { answerHealth, answerProbe, isProbe } from './health.ts';
 import type { HttpRequest, HttpResponse } from '../http-messages.ts';
 
-/** The paths that are neither the gateway's, the console's nor probes. */
+/** The paths that belong neither to the gateway, nor to the console, nor to the probes. */
 export const plainPaths: readonly string[] = ['/version', '/health', '/metrics'];
 
 const notGrpc = json(415, {
@@ -30,7 +30,8 @@ export function openHttp(context: FrontContext, gateway: Gateway, plain: PlainAp
   return new HttpServer(async (request, response) => {
     const [path] = targetOf(request);
     const isKey = isPathOfKeys(path);
-    // No preflight allows a page to make a gRPC call, for which the browser's certificate would be a login.
+    // Refuse preflights for gRPC paths: a page must not make a gRPC call, which the browser's certificate would
+    // authenticate.
     const instead = context.api.methods.has(path) ? notGrpc : webAccess.check(request, response, isKey);
     if (instead !== null) send(response, instead);
     else if (isKey) await plain.handle(request, response);
@@ -44,7 +45,7 @@ export function openProbes(context: FrontContext): Front {
   return new HttpServer(async (request, response) => send(response, await answer(request, context)), context);
 }
 
-/** The target is only compared, never resolved. One that is not a plain path is not found. */
+/** Splits the request target. The target is only compared, never resolved, so anything but a plain path gets a 404. */
 function targetOf({ url = '/' }: HttpRequest): readonly [path: string, query: string] {
   const [path = '/', query = ''] = url.split('?', 2);
   return [path, query];
@@ -54,7 +55,7 @@ export function send(response: HttpResponse, { status, contentType, headers, bod
   const body = typeof content === 'string' ? Buffer.from(content) : content;
   response.writeHead(status, {
     'content-type': contentType,
-    // Without a body, this would be the length of the file that the client has.
+    // In a 304, Content-Length would have to be the length of the client's cached file, so it is omitted.
     ...(status === 304 ? {} : { 'content-length': body.length }),
     'x-content-type-options': 'nosniff',
     ...headers,

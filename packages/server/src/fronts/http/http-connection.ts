@@ -8,33 +8,36 @@ import { ParserStream } from './parser-stream.ts';
 import { RequestFeed } from './request-feed.ts';
 import { lastResponse, refusals } from './request-rules.ts';
 
-/** The time for the headers of a request from their first byte, and for the rest of a body after its response. */
+/** The timeout for a request's headers, from their first byte. It also limits the rest of a body after its response. */
 const requestTimeoutMs = 10_000;
 /** The time for which a client may go on sending after the last response. */
 const lingerMs = 10_000;
-/** The time for a response to a client that has ended its side of the connection, and so may be gone. */
+/** The timeout for a response to a client that has half-closed the connection, and so may be gone. */
 const halfClosedMs = 2_000;
-/** A client that ends its side so long after its last bytes has given up, and its request must not take effect later. */
+/**
+ * A client that half-closes this long or longer after its last bytes has given up. Its request must not take effect
+ * later.
+ */
 const givenUpMs = 500;
 /** The interval in which a running request is checked for a stall. */
 const stallCheckMs = 60_000;
-/** The connection reads no further while so many bytes of pipelined requests wait. */
+/** The connection stops reading while this many bytes of pipelined requests wait to be parsed. */
 const waitingMaxBytes = 16 * 1024;
-/** No further request is parsed while so many have no response, or while those have so many bytes. */
+/** Parsing pauses while the unanswered requests reach this number or this total size. */
 const queueMaxRequests = 256;
 const queueMaxBytes = 512 * 1024;
 
-/** These calls take a lock for their client, so they must not go on for one that may be gone. */
+/** These calls acquire a lock for their client, so they must not continue if the client may be gone. */
 const lockingTargets = /^\/v3(beta)?\/(lock\/lock|election\/campaign)(\?|$)/;
 
-/** A request whose headers are parsed, and whose response has not left. */
+/** A request whose headers are parsed, and whose response has not been sent. */
 type Exchange = {
   readonly response: ServerResponse;
-  /** Whether it may run beside other such requests. */
+  /** Whether the request is an ordered write, which may run concurrently with other ordered writes. */
   readonly isWrite: boolean;
-  /** The bytes that the connection had parsed before its body. */
+  /** The number of bytes that the connection had parsed before this request's body. */
   readonly offset: number;
-  /** Null once it has been called. */
+  /** Starts the request's handler. Null once it has been called. */
   handle: (() => void) | null;
 };
 
@@ -48,29 +51,30 @@ type State =
   | { readonly kind: 'running'; readonly response: ServerResponse }
   /** The response is sent, and the rest of the request's body is dropped. */
   | { readonly kind: 'skipping'; readonly response: ServerResponse }
-  /** The parser gets nothing any more. */
+  /** The parser gets no more bytes. */
   | { readonly kind: 'closing' };
 
 /**
- * One connection of HTTP/1.1. Node parses its requests and sends the responses in their order, and this class decides when
- * each handler runs. Consecutive writes run together, and `ProposalOrder` proposes them in their order. Any other request
- * runs alone (RFC 9112, section 9.3.2). What does not fit into the queue stays bytes, which TCP holds back.
+ * One HTTP/1.1 connection. Node parses the requests and sends the responses in order, and this class decides when each
+ * handler runs. Consecutive writes run concurrently, and `ProposalOrder` proposes them in request order. Any other
+ * request runs alone (RFC 9112, section 9.3.2). Requests that do not fit into the queue stay unparsed, and TCP's flow
+ * control holds back the rest.
  */
 export class HttpConnection {
   readonly stream: ParserStream;
   readonly #socket: Socket;
   readonly #clock: Clock;
   readonly #feed = new RequestFeed();
-  /** The oldest is first. Only the last may be incomplete, or wait for its handler. */
+  /** The unanswered requests, oldest first. Only the last may be incomplete, or still wait for its handler to start. */
   readonly #queue: Exchange[] = [];
   #parsedBytes = 0;
-  /** Whether the parser has a part of the headers of a request. */
+  /** Whether the parser is in the middle of a request's headers. */
   #isWithinHeaders = false;
   #isAdvancing = false;
-  /** The last response, while it waits for those before it. */
+  /** A refusal that will close the connection. It waits here until the earlier responses have been sent. */
   #refusal: Answer | null = null;
   #state: State = { kind: 'idle' };
-  /** The time limit of the state. */
+  /** The timeout of the current state. */
   #timer: Timer | null = null;
   #receivedAtMs = 0;
   #isFull = false;
@@ -89,7 +93,7 @@ export class HttpConnection {
     const { stream } = this;
     const destroy = (): void => void stream.destroy();
     server.emit('connection', stream);
-    // The server listens first, so it has parsed the piece by then.
+    // The server's listener was added first, so the server has parsed the piece when this listener runs.
     stream.on('data', () => this.#parsed());
     // The server ends the stream after a response with `Connection: close`.
     stream.once('finish', () => this.#close());
@@ -102,7 +106,9 @@ export class HttpConnection {
     this.#awaitRequest();
   }
 
-  /** The parser has the headers of a request. Calls `handle` when the request may run, which may be never. */
+  /**
+   * Called when the parser has read a request's headers. Calls `handle` when the request may run, which may be never.
+   */
   begin(response: ServerResponse, handle: () => void): void {
     if (this.#state.kind === 'closing') return;
     if (!this.#isWithinHeaders) {
@@ -123,8 +129,8 @@ export class HttpConnection {
   }
 
   /**
-   * Closes the connection because of its latest request, with this response unless the request has one. The requests
-   * before it get their responses first.
+   * Refuses the latest request and closes the connection. Sends `answer` unless that request's response has already
+   * begun. Earlier requests get their responses first.
    */
   refuse(answer: Answer): void {
     const state = this.#state;
@@ -167,7 +173,7 @@ export class HttpConnection {
     this.#advance();
   }
 
-  /** Gives the parser one piece after the other, for as long as the queue has room. */
+  /** Feeds the parser piece by piece, for as long as the queue has room. */
   #advance(): void {
     if (this.#isAdvancing) return;
     this.#isAdvancing = true;
@@ -212,7 +218,7 @@ export class HttpConnection {
     if (last.handle !== null) return false;
     const { req: request, headersSent } = last.response;
     if (!request.complete) return true;
-    // Nothing may run behind a response that closes the connection, as an early one may.
+    // No request may run after a response that closes the connection, and a response that was sent early may close it.
     const mayClose = this.#isStopping || headersSent || /close/i.test(request.headers.connection ?? '');
     const hasRoom = this.#queue.length < queueMaxRequests && this.#parsedBytes - first.offset < queueMaxBytes;
     return last.isWrite && hasRoom && !mayClose;
@@ -225,8 +231,8 @@ export class HttpConnection {
   }
 
   /**
-   * Limits the time of a running request. The end of a client's side looks the same whether the client has gone or, like
-   * `nc`, waits for the response. So such a client gets a response that comes soon, but no stream and no lock.
+   * Sets the timeout of a running request. A half-close looks the same whether the client has gone or, like `nc`, waits
+   * for the response. So a half-closed client gets a response that is ready soon, but no stream and no lock.
    */
   #run(response: ServerResponse): void {
     const isStream = response.headersSent && !response.writableEnded;
@@ -241,8 +247,9 @@ export class HttpConnection {
   }
 
   /**
-   * Closes the connection if nothing of a complete response has left between two checks. The same holds for
-   * a response that keeps the socket from being read, such as a watch, because the client's close would go unnoticed.
+   * Closes the connection if no byte of a complete response was sent between two checks. The same applies to an
+   * unfinished response, such as a watch, while the socket is paused, because the client's close would then go
+   * unnoticed.
    */
   #checkForStall(response: ServerResponse, sentBefore: number | null): void {
     this.#limit({ kind: 'running', response }, stallCheckMs, () => {
@@ -271,7 +278,7 @@ export class HttpConnection {
     } else if (response.req.complete) this.#awaitRequest();
     else this.#limit({ kind: 'skipping', response }, requestTimeoutMs, () => this.#close());
     if (this.#refusal !== null) this.refuse(this.#refusal);
-    // Requests that are answered without waiting would otherwise follow each other in one iteration of the event loop.
+    // Yield to the event loop. Otherwise requests that are answered without waiting would all run in one iteration.
     if (this.#feed.length > 0) this.#clock.defer(() => this.#advance());
     else this.#advance();
   }
@@ -290,13 +297,13 @@ export class HttpConnection {
   #closed(): void {
     this.#enter({ kind: 'closing' }, null);
     this.stream.destroy();
-    // Before version 26, Node.js may tell only the response that is being sent. The other calls must be cancelled too.
+    // Before version 26, Node.js may emit `close` only on the response being sent. Cancel the other calls too.
     for (const { response } of this.#queue.splice(0).slice(1)) response.destroy().emit('close');
   }
 
   /**
-   * Ends this side, and drops what arrives until the client ends its own (RFC 9112, section 9.6). A socket that is closed
-   * with unread bytes sends a reset, and a client that is still sending would lose the response by it.
+   * Half-closes the connection, and discards input until the client closes its side (RFC 9112, section 9.6). Closing a
+   * socket with unread bytes sends a TCP reset, and a client that is still sending would then lose the response.
    */
   #close(): void {
     const socket = this.#socket;

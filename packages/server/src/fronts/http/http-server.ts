@@ -9,14 +9,14 @@ import type { Answer } from './answer.ts';
 import { HttpConnection } from './http-connection.ts';
 import { headersMaxBytes, headRefusal, parseRefusal, refusals, useOriginForm } from './request-rules.ts';
 
-// An import would load all that the module loads on demand, such as its WebSocket client, at each start of a member.
+// An `import` would load the module's lazy parts, such as its WebSocket client, at each start of a member.
 const { createServer } = process.getBuiltinModule('node:http');
 
 type HttpHandler = (request: HttpRequest, response: HttpResponse) => Promise<void>;
 
 /**
  * Serves HTTP/1.1 on connections that a listener has accepted. Node's server parses requests and writes responses.
- * `HttpConnection` has the order of requests and all time limits.
+ * `HttpConnection` decides the order of requests and enforces all timeouts.
  */
 export class HttpServer implements Front {
   readonly #server: Server;
@@ -32,7 +32,7 @@ export class HttpServer implements Front {
     this.#handle = handle;
     const server = createServer({
       maxHeaderSize: headersMaxBytes,
-      // `headRefusal` says what is wrong, which Node does not.
+      // `headRefusal` checks the Host header instead. Unlike Node, it tells the client what is wrong.
       requireHostHeader: false,
       // A program that embeds a member may have chosen the lenient parser for its own servers.
       insecureHTTPParser: false,
@@ -64,7 +64,7 @@ export class HttpServer implements Front {
     connection.start(this.#server);
   }
 
-  /** Closes idle connections now, and the others after their response. */
+  /** Closes idle connections now, and busy connections after their response. */
   stop(): void {
     this.#stopping = true;
     for (const connection of this.#connections.values()) connection.stop();
@@ -79,7 +79,7 @@ export class HttpServer implements Front {
 
   answer(response: HttpResponse): void {
     if (response.req.method === 'OPTIONS' && response.req.url === '*') {
-      // It asks about the server and not about a route (RFC 9110, section 9.3.7).
+      // `OPTIONS *` asks about the server and not about a route (RFC 9110, section 9.3.7).
       response.writeHead(200, { 'content-length': 0 });
       response.end();
       return;
@@ -111,7 +111,7 @@ export class HttpServer implements Front {
   }
 }
 
-/** Asks for the body only when a route reads it, so that a client that is refused before need not send it. */
+/** Sends 100 Continue only when a route reads the body, so that a client that is refused earlier need not send it. */
 function continueWhenRead(request: IncomingMessage, response: ServerResponse): void {
   const onListener = (event: string | symbol): void => {
     if (event !== 'data' && event !== 'readable') return;

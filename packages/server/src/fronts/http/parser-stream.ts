@@ -1,20 +1,21 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
-/** A socket reports only whole writes, so a long response leaves in slices to show that its client reads. */
+/** A socket reports only completed writes, so a long response is sent in slices to show that its client is reading. */
 const sliceBytes = 64 * 1024;
 
 type Done = (error?: Error | null) => void;
 
 /**
- * What Node's HTTP server gets in place of a socket, since its event `connection` takes any Duplex. The server reads only
- * what the owner pushes. Its writes go to the socket, but its end is left to the owner. Routes see it as `request.socket`.
+ * The stream that Node's HTTP server gets instead of a socket: its `connection` event accepts any Duplex. The server
+ * reads only what the owning `HttpConnection` pushes. The server's writes go to the socket, but only the owner ends the
+ * socket. Routes see this stream as `request.socket`.
  */
 export class ParserStream extends Duplex {
   readonly remoteAddress: string | undefined;
   /** Exists only with TLS, as on a socket. */
   declare readonly encrypted?: true;
-  /** The bytes that the operating system has taken. */
+  /** The number of bytes that the operating system has accepted for sending. */
   sentBytes = 0;
   readonly #socket: Socket;
 
@@ -43,7 +44,7 @@ export class ParserStream extends Duplex {
     done(error);
   }
 
-  /** `rest` has the next chunk at its end. */
+  /** `rest` holds the chunks in reverse order, so the next chunk is its last element. */
   #send(rest: Buffer[], done: Done): void {
     let bytes = 0;
     const sent: Done = (error) => {

@@ -4,10 +4,10 @@ const emptyLine = Buffer.from('\r\n\r\n');
 const nothing = Buffer.alloc(0);
 
 /**
- * The bytes of an HTTP/1.1 connection that the parser has not seen yet. They leave in pieces, and every request ends with
- * a piece, so that the caller can stop between two requests.
+ * The bytes of an HTTP/1.1 connection that the parser has not seen yet. The feed hands them out in pieces, and every
+ * request ends at the end of a piece, so that the caller can stop between two requests.
  *
- * This is no second parser. It cuts wherever a request could end: after an empty line, which ends the headers and a
+ * This is not a second parser. It cuts wherever a request could end: after an empty line, which ends the headers and a
  * chunked body, and after a body whose length the parser has reported.
  */
 export class RequestFeed {
@@ -24,7 +24,7 @@ export class RequestFeed {
     this.#offset = 0;
   }
 
-  /** The next bytes are a body of this length. */
+  /** Declares that the next bytes are a body of this length. */
   expectBody(bytes: number): void {
     this.#bodyBytesLeft = bytes;
   }

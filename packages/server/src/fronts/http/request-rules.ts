@@ -1,13 +1,13 @@
 import type { IncomingMessage } from 'node:http';
 import { type Answer, json } from './answer.ts';
 
-// An import would load all that the module loads on demand, such as its WebSocket client, at each start of a member.
+// An `import` would load the module's lazy parts, such as its WebSocket client, at each start of a member.
 const { STATUS_CODES } = process.getBuiltinModule('node:http');
 
-/** The size of a request's line and headers, in bytes. */
+/** The maximum size of a request line and its headers, in bytes. */
 export const headersMaxBytes = 16 * 1024;
 
-/** The codes of gRPC, which the gateway's errors have too. */
+/** The gRPC status codes, which the gateway's errors also carry. */
 const codes = { invalidArgument: 3, deadlineExceeded: 4, unimplemented: 12 } as const;
 
 function refusal(status: number, message: string, code: number = codes.invalidArgument): Answer {
@@ -22,7 +22,10 @@ export const refusals = {
   expectation: refusal(417, 'the header Expect can only be 100-continue'),
 } as const;
 
-/** The response to bytes that Node's parser rejects. Its reasons are fixed texts, with nothing of the request. */
+/**
+ * The response to bytes that Node's parser rejects. The parser's reasons are fixed strings that contain nothing from
+ * the request.
+ */
 export function parseRefusal({ code, reason }: { readonly code?: string; readonly reason?: string }): Answer {
   if (code === 'HPE_HEADER_OVERFLOW') {
     return refusal(431, `the URL and the headers together are larger than ${headersMaxBytes} bytes`);
@@ -32,7 +35,10 @@ export function parseRefusal({ code, reason }: { readonly code?: string; readonl
   return refusal(400, `the request is not valid HTTP/1.1: ${reason ?? code}`);
 }
 
-/** The response to a request that the parser accepts and RFC 9112 does not (sections 3.2 and 6.1). Null for any other. */
+/**
+ * The response to a request that the parser accepts but RFC 9112 forbids (sections 3.2 and 6.1). Null for any other
+ * request.
+ */
 export function headRefusal({ headers, rawHeaders, httpVersion }: IncomingMessage): Answer | null {
   if (httpVersion === '2.0') {
     return refusal(505, 'a connection of HTTP/2 must begin with its preface', codes.unimplemented);
@@ -53,8 +59,8 @@ export function headRefusal({ headers, rawHeaders, httpVersion }: IncomingMessag
 }
 
 /**
- * Turns a target such as `http://host/path` into a path, and lets its host replace the header (RFC 9112, section 3.2.2).
- * The path stays as it is, because dots and slashes in it may belong to a key.
+ * Turns a target such as `http://host/path` into a path, and replaces the Host header with the target's host (RFC 9112,
+ * section 3.2.2). The path stays as it is, because dots and slashes in it may belong to a key.
  */
 export function useOriginForm(request: IncomingMessage): void {
   const [, host, rest = ''] = /^https?:\/\/([^/?#@]+)([/?].*)?$/i.exec(request.url ?? '') ?? [];
@@ -63,7 +69,7 @@ export function useOriginForm(request: IncomingMessage): void {
   request.url = rest.startsWith('/') ? rest : `/${rest}`;
 }
 
-/** The last response of a connection as text, for where Node has made no object for a response. */
+/** Serializes the last response of a connection, for cases in which Node has created no response object. */
 export function lastResponse({ status, contentType, body }: Answer, wallMs: number, isHead: boolean): string {
   return [
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,

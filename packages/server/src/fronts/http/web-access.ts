@@ -8,15 +8,15 @@ export type WebAccessOptions = {
   /** Origins whose pages may send requests, such as `https://ui.example`. `*` allows all. */
   readonly allowedOrigins: readonly string[];
   /**
-   * Host names under which clients may reach this member without TLS. They have no ports. `*` allows all, but browsers
-   * reach data only under a name that is stated. Addresses and `localhost` are always allowed.
+   * Host names under which clients may reach this member without TLS. The names have no ports. `*` allows all names,
+   * but browsers can reach data only under a name that is listed. IP addresses and `localhost` are always allowed.
    */
   readonly allowedHosts: readonly string[];
-  /** Whether the routes of keys refuse a request without valid credentials now. Default: they do not. */
+  /** Whether the `/kv/` routes currently refuse requests without valid credentials. Default: they do not. */
   readonly requiresLogin?: () => boolean;
 };
 
-/** etcd's headers, and those of conditions and of server-sent events. */
+/** etcd's CORS headers, extended for conditional requests and server-sent events. */
 const corsHeaders = {
   'access-control-allow-methods': 'POST, GET, OPTIONS, PUT, DELETE',
   'access-control-allow-headers':
@@ -26,14 +26,16 @@ const corsHeaders = {
 
 /**
  * Decides what web pages may do. Everyone who can connect to a member may change its data, but the web pages that they
- * visit must not. A browser sends a POST for any page to any address that it can reach.
+ * visit must not (cross-site request forgery). Any page can make a browser send a POST to any address that the browser
+ * can reach.
  *
  * Browsers send the page's origin, or `null`, with each POST, and other clients do not. So the origin is checked, and
  * other clients need no special headers. The console may call the member that serves it, and the other members of its
  * cluster.
  *
- * A foreign page can also have a name of its own that first leads to the foreign server and then to this member, which
- * is called DNS rebinding. Its GET has no origin, so a browser may read keys only under a name that cannot be foreign.
+ * In DNS rebinding, the host name of an attacker's page resolves first to the attacker's server and then to this
+ * member. A GET from that page has no origin, so a browser may read keys only under a host name that an attacker cannot
+ * control.
  */
 export class WebAccess {
   readonly #options: WebAccessOptions;
@@ -47,7 +49,8 @@ export class WebAccess {
 
   /**
    * Returns the response to a refused or preflight request, or null if the request may be handled. Adds the headers
-   * that let a page of an allowed origin read the response. At the path of a key, every method reaches data, not only POST.
+   * that let a page of an allowed origin read the response. `isKey` marks the path of a key, where every method reaches
+   * data, not only POST.
    */
   check(request: HttpRequest, response: HttpResponse, isKey = false): Answer | null {
     const host = hostName(request.headers.host ?? '');
@@ -71,8 +74,8 @@ export class WebAccess {
   }
 
   /**
-   * A foreign page has no valid credentials, because a browser keeps them for each host name. It can make some up, so they
-   * count only while the route checks them.
+   * A foreign page has no valid credentials, because a browser keeps them for each host name. The page can make up
+   * credentials, so an Authorization header counts only while the route verifies it.
    */
   #mayBeForeignPage(request: HttpRequest): boolean {
     const isChecked = request.headers.authorization !== undefined && this.#options.requiresLogin?.() === true;
@@ -82,32 +85,33 @@ export class WebAccess {
   /**
    * Whether a page calls the member that has served it.
    *
-   * It is not enough that page and member have the same host name: after DNS rebinding, the browser takes a foreign page
-   * and this member for the same origin.
+   * It is not enough that the page and the member have the same host name: after DNS rebinding, the browser takes a
+   * foreign page and this member for the same origin.
    */
   #isOwnPage({ headers }: HttpRequest, host: string): boolean {
-    // Browsers send this header only to `https://` and to this machine. There, no foreign name leads to this member: it
-    // would need a certificate for that name. So this holds behind a proxy, too, whatever host name it passes on.
+    // Browsers send this header only to `https://` URLs and to localhost. DNS rebinding fails there, because this
+    // member would need a certificate for the attacker's name. So the check also holds behind a proxy, whatever Host it
+    // forwards.
     if (headers['sec-fetch-site'] === 'same-origin') return true;
     const isSameHost = /^https?:\/\/(.*)$/.exec(headers.origin ?? '')?.[1] === headers.host?.toLowerCase();
     return isSameHost && this.#isOwnName(host);
   }
 
-  /**
-   * Whether no untrusted DNS server decides where `host` leads. That holds for an address, for `localhost`, and for a
-   * name that the operator has stated.
-   */
+  /** Whether `host` is safe from DNS rebinding: an IP address, `localhost`, or a name that the operator has listed. */
   #isOwnName(host: string): boolean {
     return host === 'localhost' || isIP(host) !== 0 || this.#options.allowedHosts.includes(host);
   }
 
-  /** Whether the page is the console of a member of this cluster, which goes on here when that member fails. */
+  /**
+   * Whether the page is the console of a member of this cluster. The console fails over to this member when the member
+   * that served it fails.
+   */
   #isPageOfMember({ socket }: HttpRequest, origin: string, host: string): boolean {
     if (!this.#memberOrigins().includes(origin)) return false;
     const { protocol, hostname } = new URL(origin);
-    // Anybody on the network can change a page without TLS, and would then use the browser's certificate.
+    // Anybody on the network can tamper with a page served without TLS, and could then use the browser's certificate.
     if (protocol === 'http:' && 'encrypted' in socket) return false;
-    // For a browser on another machine, such an origin is some program of that machine.
+    // For a browser on another machine, a loopback origin is some program on that machine, and not a member.
     if (isLocal(hostname)) return isLocal(host);
     return protocol === 'https:' || isIP(hostname) !== 0 || this.#options.allowedHosts.includes(hostname);
   }
@@ -123,8 +127,8 @@ function originOf({ headers }: HttpRequest): string | null {
 }
 
 /**
- * Browsers before 2020 may submit a form without an origin, and a form of the type `text/plain` can spell JSON. They
- * name the page as the referrer, and even if the page forbids that, they ask for a page in return.
+ * Browsers before 2020 may submit a form without an origin, and a form of the type `text/plain` can spell JSON. Such a
+ * browser sends a Referer header. If the page suppresses that header, the browser still asks for `text/html` in Accept.
  */
 function isFormOfOldBrowser(headers: IncomingHttpHeaders): boolean {
   const { 'content-type': type = '', 'user-agent': agent = '', accept = '', referer } = headers;
@@ -148,7 +152,7 @@ function isAllowed(allowed: readonly string[], value: string): boolean {
   return allowed.includes('*') || allowed.includes(value);
 }
 
-/** The name alone in the list would shut out the programs that use other names. */
+/** The advice keeps `*` in the list, because listing only this name would lock out programs that use other names. */
 function foreignName(host: string): Answer {
   const advice = `use an IP address, or if the name is yours, add it as in --host-whitelist='*,${host}'`;
   return refusal(

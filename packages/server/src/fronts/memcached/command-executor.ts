@@ -27,7 +27,7 @@ import type { Changed, ItemStore } from './item-store.ts';
 import { errorLine, type ItemFacts, metaLine } from './reply.ts';
 import type { Statistics } from './statistics.ts';
 
-/** A reply in pieces. A text has one character for each byte. */
+/** A reply in pieces. A string has one character for each byte (Latin-1). */
 export type Answer = readonly (string | Uint8Array)[];
 
 /** The commands that concern one item. */
@@ -43,7 +43,7 @@ type Seen = {
   readonly wasClaimed: boolean;
 };
 
-/** How long a command reads items before it lets others go first, in milliseconds. */
+/** How long a command reads items before it yields to other work, in milliseconds. */
 const turnMs = 1;
 
 const none: Answer = [];
@@ -75,7 +75,7 @@ export class CommandExecutor {
     this.#statistics = statistics;
   }
 
-  /** Rejects only if the server has a fault. A command that reads waits for `caughtUp`: see `ItemStore.catchUp`. */
+  /** Rejects only on an internal error. A command that reads waits for `caughtUp`: see `ItemStore.catchUp`. */
   async execute(command: ItemCommand, call: IncomingCall, caughtUp: Promise<void>): Promise<Answer> {
     try {
       if (command.kind === 'meta-get' || command.kind === 'debug') await caughtUp;
@@ -86,7 +86,7 @@ export class CommandExecutor {
     }
   }
 
-  /** Reads items one by one, so that only one is in memory at a time. One that does not exist has an empty answer. */
+  /** Reads items one by one, so that only one item is in memory at a time. A missing item yields an empty answer. */
   async *get(
     { keys, wantsCas, exptime }: GetCommand,
     call: IncomingCall,
@@ -221,7 +221,9 @@ export class CommandExecutor {
     return result === 'deleted' && reply.isQuiet ? none : [`${metaLine(codeOf[result], reply)}${lineEnd}`];
   }
 
-  /** Returns the item before, but with its new revision. */
+  /**
+   * Changes an item's expiry. Returns the item with its new revision, or the previous item if it has expired at once.
+   */
   async #touch(key: string, exptime: number, call: IncomingCall): Promise<Item | null> {
     const { result, item } = await this.#items.change(key, touchChange(exptime, this.#clock.wallMs()), call);
     return item ?? result;
@@ -229,7 +231,7 @@ export class CommandExecutor {
 
   async #metaGet(command: MetaGetCommand, call: IncomingCall): Promise<Answer> {
     const { exptime, knownCas, reply } = command;
-    // Each step is a function of its own, so that the item of one is not in memory while the next one waits.
+    // Each step is a separate function, so that one step's item is not kept in memory while the next step waits.
     const seen = await this.#readForMetaGet(command, call);
     const { found, isWinner, wasClaimed } =
       typeof seen === 'function' ? await this.#claim(command, seen, call) : seen;
@@ -276,7 +278,7 @@ export class CommandExecutor {
     return { found, isWinner: result.isWinner, wasClaimed: result.found?.isClaimed === true };
   }
 
-  /** The lease of an item if it ends within so many seconds. */
+  /** The item's lease if it expires within `seconds`, or else null. */
   async #leaseEndingWithin(seconds: number, found: Item | null, call: IncomingCall): Promise<bigint | null> {
     if (found === null || found.lease === 0n) return null;
     const remaining = await this.#items.remainingSeconds(found, call);
@@ -310,14 +312,17 @@ export class CommandExecutor {
   }
 }
 
-/** The reply to a request that has failed. Throws the error if it is a fault of the server. */
+/** The reply to a request that has failed. Rethrows an internal error. */
 export function failure(error: unknown): Answer {
   const known = toApiError(error);
   if (known === null) throw error;
   return [`${errorLine(known)}${lineEnd}`];
 }
 
-/** An item without its data if the client does not want that. Many such commands of a connection run at a time. */
+/**
+ * Drops an item's data if the client has not asked for it. This saves memory, because many such commands of a
+ * connection run concurrently.
+ */
 function neededOf(item: Item | null, { wantsValue }: MetaGetCommand): Seen['found'] {
   if (item === null) return null;
   return { ...item, size: item.data.length, data: wantsValue ? item.data : new Uint8Array(0) };

@@ -1,7 +1,10 @@
 import { type Command, refused, type RefusedCommand, type StorageHead } from './command.ts';
 import { parseLine } from './parse-line.ts';
 
-/** A command line may be longer only if it asks for many keys, and if values may be longer, which is after the login. */
+/**
+ * The maximum length of a command line. Only a `get` or `gets` line may be longer, up to `getLineMaxBytes` and
+ * `valueMaxBytes`. Before a required login, `valueMaxBytes` is too small to allow that.
+ */
 const lineMaxBytes = 2_048;
 const getLineMaxBytes = 256 * 1024;
 const lineFeed = 10;
@@ -14,14 +17,14 @@ const lineTooLong: Command = { kind: 'quit', line: 'CLIENT_ERROR line too long' 
 
 /** Finds commands in the bytes of a connection. */
 export class CommandParser {
-  /** The largest data of an item in bytes. Larger data is skipped, and its command refused. */
+  /** The maximum size of an item's data, in bytes. Larger data is skipped, and its command refused. */
   valueMaxBytes: number;
   /** The bytes that belong to no complete command yet. */
   #pieces: Buffer[] = [];
   #heldBytes = 0;
-  /** How many of them are needed to go on. */
+  /** How many bytes must be buffered before parsing can continue. */
   #neededBytes = 1;
-  /** How many of them certainly have no line feed. */
+  /** How many buffered bytes have already been searched for a line feed. */
   #searchedBytes = 0;
   /** The command whose data comes next. */
   #awaiting: AwaitedData | null = null;
@@ -31,7 +34,7 @@ export class CommandParser {
     this.valueMaxBytes = valueMaxBytes;
   }
 
-  /** The size of the beginning of a command that is not complete. */
+  /** The number of buffered bytes that have not been parsed into a command yet. */
   get heldBytes(): number {
     return this.#heldBytes;
   }

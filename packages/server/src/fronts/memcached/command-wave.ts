@@ -1,9 +1,9 @@
 import type { Command } from './command.ts';
 
-/** The most commands that run at the same time for one connection. */
+/** The maximum number of concurrent commands on one connection. */
 const commandsMax = 256;
 
-/** The items that a command uses. Null: it must run alone. */
+/** The keys that a command reads and writes. Null if the command must run alone. */
 function useOf(
   command: Command,
 ): { readonly reads: readonly string[]; readonly writes: string | null } | null {
@@ -40,16 +40,16 @@ function changesItem(command: Command): boolean {
 }
 
 /**
- * Whether a command starts before the replies to earlier commands were sent. That makes writes quicker. Values wait until
- * the client reads them, so that few are in memory.
+ * Whether a command starts before the replies to earlier commands were sent. That makes pipelined writes faster. A
+ * command that returns a value waits for the client to read earlier replies, so that few values are in memory.
  */
 export function startsEarly(command: Command): boolean {
   return changesItem(command) && !(command.kind === 'meta-get' && command.wantsValue);
 }
 
 /**
- * Commands of one connection that may run at the same time, because none of them uses an item that another one writes. So
- * a client sees the same as if they ran one after the other.
+ * Commands of one connection that may run concurrently, because no command uses an item that another command writes. So
+ * the client sees the same results as if they ran in sequence.
  */
 export class CommandWave {
   readonly commands: Command[] = [];
@@ -62,7 +62,7 @@ export class CommandWave {
     return [...this.#read];
   }
 
-  /** Returns false if the command must wait until the others have run. */
+  /** Adds a command to the wave. Returns false if the command must wait for the next wave. */
   add(command: Command): boolean {
     if (this.#isClosed || this.commands.length === commandsMax) return false;
     const use = useOf(command);

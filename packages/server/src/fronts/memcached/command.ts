@@ -1,7 +1,7 @@
 /** How a storage command treats an item that exists, or that does not exist. */
 export type StorageMode = 'set' | 'add' | 'replace' | 'append' | 'prepend';
 
-/** The reply to a classic command is a line of words. With `noreply` there is none, not even for errors. */
+/** The reply to a classic command is a line of words. With `noreply` there is no reply, not even for errors. */
 export type TextReply = { readonly style: 'text'; readonly isSilent: boolean };
 
 /** The reply to a meta command has a code of two letters, and what the command's flags ask for. */
@@ -9,7 +9,7 @@ export type MetaReply = {
   readonly style: 'meta';
   /** The flags of the command in their order, with their tokens, such as `t`, `O123`. */
   readonly flags: readonly string[];
-  /** Whether the expected reply is left out. */
+  /** Quiet mode (the flag `q`): the reply is omitted for a successful write, and for a miss of `mg`. */
   readonly isQuiet: boolean;
   /** The key as the client wrote it, maybe in base64. */
   readonly keyText: string;
@@ -17,7 +17,7 @@ export type MetaReply = {
 
 export type Reply = TextReply | MetaReply;
 
-/** Keys are strings with one character for each byte, and times are memcached's numbers `exptime`. */
+/** Keys are strings with one character for each byte, and times are in memcached's `exptime` format. */
 export type Command =
   | GetCommand
   | MetaGetCommand
@@ -50,9 +50,9 @@ export type MetaGetCommand = {
   readonly wantsValue: boolean;
   /** The client has the value with this "cas unique" already. */
   readonly knownCas: bigint | null;
-  /** The expiry of the empty item that is made if there is none. */
+  /** The expiry of the empty item that is created on a miss. Null: no item is created. */
   readonly vivify: number | null;
-  /** An item that ends sooner than this should be stored anew by one client. */
+  /** If the item expires in fewer seconds than this, one client is told to recache it. */
   readonly recache: number | null;
   readonly exptime: number | null;
   readonly reply: MetaReply;
@@ -68,7 +68,7 @@ export type StorageCommand = {
   readonly cas: bigint | null;
   /** Store also if the item is newer than `cas`, and mark it as stale. */
   readonly allowsStale: boolean;
-  /** The expiry of the item that `append` and `prepend` make if there is none. */
+  /** The expiry of the item that `append` and `prepend` create on a miss. Null: no item is created. */
   readonly vivify: number | null;
   readonly data: Uint8Array;
   readonly reply: Reply;
@@ -80,7 +80,7 @@ export type ArithmeticCommand = {
   readonly delta: bigint;
   readonly isDecrement: boolean;
   readonly cas: bigint | null;
-  /** The item that is made if there is none. */
+  /** The item that is created on a miss. Null: no item is created. */
   readonly vivify: { readonly exptime: number; readonly initial: bigint } | null;
   readonly exptime: number | null;
   readonly reply: Reply;

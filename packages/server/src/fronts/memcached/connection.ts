@@ -14,13 +14,13 @@ import { ReplyWriter } from './reply-writer.ts';
 import type { Service } from './service.ts';
 
 /**
- * The time in milliseconds in which a command must arrive, in which a client must log in if users must, and in which it
- * must close its side of the connection after the member has closed the other.
+ * The timeout, in milliseconds, for three waits: for the rest of a command, for the login if authentication is on, and
+ * for the client to close its side of the connection after the member has closed its own.
  */
 const commandTimeoutMs = 10_000;
 /** The largest name and password together, in bytes. */
 const loginMaxBytes = 1_024;
-/** What a connection may hold of a command that is not complete without asking for memory. */
+/** A connection may buffer this much of an incomplete command without reserving memory. */
 const freeBytes = 64 * 1024;
 
 /** A command is executed even if its client closes the connection right after it. */
@@ -31,8 +31,8 @@ const neverCancelled: CancelSignal = {
 };
 
 /**
- * One client. Its commands run in waves, and the replies are sent in the order of the commands. Nothing is read from the
- * network while a wave runs.
+ * One client connection. Its commands run in waves, and the replies are sent in the order of the commands. Nothing is
+ * read from the network while a wave runs.
  */
 export class Connection implements IncomingCall {
   readonly timeoutMs = null;
@@ -45,7 +45,7 @@ export class Connection implements IncomingCall {
   readonly #parser: CommandParser;
   readonly #writer: ReplyWriter;
   readonly #memory: Reservation;
-  /** A command that does not fit into the wave before it. */
+  /** A parsed command that did not fit into the previous wave. */
   #next: Command | null = null;
   #timer: Timer | null = null;
   #isBusy = false;
@@ -99,7 +99,7 @@ export class Connection implements IncomingCall {
     try {
       for (let bytes = this.#read(); bytes !== null; bytes = this.#read()) {
         this.#parser.push(bytes);
-        // To parse a long line takes long, and those of many clients may arrive together.
+        // Take turns, because parsing a long line is slow, and many clients may send long lines at once.
         if (this.#parser.heldBytes > freeBytes) await this.#service.items.turn(this);
         while (await this.#runWave());
         if (socket.destroyed) break;
@@ -239,7 +239,7 @@ export class Connection implements IncomingCall {
     }
   }
 
-  /** Asks for memory if the client sends a large command. Closes the connection if there is none. */
+  /** Reserves memory for a large incomplete command. Closes the connection if the pool has no room. */
   #reserve(): void {
     const { heldBytes } = this.#parser;
     try {
@@ -251,7 +251,9 @@ export class Connection implements IncomingCall {
     }
   }
 
-  /** Closes the connection if a command is not complete in time, or if a client does not log in, or does not leave. */
+  /**
+   * Closes the connection if a command is not complete in time, or if the client does not log in or disconnect in time.
+   */
   #watchTime(): void {
     if (this.#parser.isWithinCommand || this.#socket.writableEnded || this.#mustLogIn()) {
       this.#timer ??= this.#service.clock.setTimer(commandTimeoutMs, () => this.#socket.destroy());

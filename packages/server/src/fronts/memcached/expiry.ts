@@ -1,23 +1,23 @@
-/** Whether and when an item ends. */
+/** Whether and when an item expires. */
 export type Expiry =
   | { readonly kind: 'never' }
   | { readonly kind: 'after'; readonly seconds: number }
   /** The item is gone as soon as it is written. */
   | { readonly kind: 'at-once' }
-  /** Like before. */
+  /** The item keeps its current expiry. */
   | { readonly kind: 'unchanged' };
 
-/** The expiry of an item that can be found at all. */
+/** The expiry of an item that does not expire immediately. */
 export type StoredExpiry = Exclude<Expiry, { readonly kind: 'at-once' }>;
 
-/** Longer times are dates, in seconds since 1970. */
+/** A larger `exptime` is an absolute Unix time in seconds. */
 const relativeMaxSeconds = 30 * 24 * 60 * 60;
 
 export const unchanged: Expiry = { kind: 'unchanged' };
 const never: Expiry = { kind: 'never' };
 const atOnce: Expiry = { kind: 'at-once' };
 
-/** The meaning of memcached's number `exptime`. `wallMs` is the time of day. */
+/** Interprets memcached's `exptime`. `wallMs` is the current wall-clock time. */
 export function expiryOf(exptime: number, wallMs: number): Expiry {
   if (exptime === 0) return never;
   if (exptime < 0) return atOnce;

@@ -3,7 +3,7 @@ import type { ArithmeticCommand, DeleteCommand, MetaGetCommand, StorageCommand }
 import { type Expiry, expiryOf, unchanged } from './expiry.ts';
 import { type Item, type ItemContent, plainContent } from './item.ts';
 
-/** What a command makes of an item. */
+/** The content and expiry that a command writes to an item. */
 export type ItemWrite = {
   /** Null: the item keeps its content. */
   readonly content: ItemContent | null;
@@ -11,15 +11,15 @@ export type ItemWrite = {
 };
 
 /**
- * Decides what to do with the item that was found, or with none. It may be called several times, until nobody else has
- * changed the item meanwhile. `write` is null if the item stays as it is.
+ * Computes the write for the item that was found, or for a missing item. The function is called again after each
+ * conflict with another writer. `write` is null if the item stays as it is.
  */
 export type ItemChange<Result> = (found: Item | null) => {
   readonly result: Result;
   readonly write: ItemWrite | 'delete' | null;
 };
 
-/** Makes several changes in one step. They must keep the item's expiry, and not ask for its revision. */
+/** Combines several changes into one write. The changes must keep the item's expiry, and must not use its revision. */
 export function inOneStep<Result>(changes: readonly ItemChange<Result>[]): ItemChange<readonly Result[]> {
   return (found) => {
     const results: Result[] = [];
@@ -109,16 +109,16 @@ export function arithmeticChange(command: ArithmeticCommand, wallMs: number): It
   };
 }
 
-/** Changes only the expiry. The result is the item before. */
+/** Changes only the expiry. The result is the item before the change. */
 export function touchChange(exptime: number, wallMs: number): ItemChange<Item | null> {
   const expiry = expiryOf(exptime, wallMs);
   return (found) => ({ result: found, write: found === null ? null : { content: null, expiry } });
 }
 
-/** The item before the command, and whether this client should store it anew. */
+/** The item before the command, and whether this client has won the right to recache it. */
 export type MetaGetResult = { readonly found: Item | null; readonly isWinner: boolean };
 
-/** `endsSoon` is the lease of an item that ends sooner than the client wants, or null. */
+/** `endsSoon` is the lease of an item that expires within the client's `recache` time, or null. */
 export function metaGetChange(
   { vivify, exptime }: Pick<MetaGetCommand, 'vivify' | 'exptime'>,
   endsSoon: bigint | null,

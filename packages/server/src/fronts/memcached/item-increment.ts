@@ -10,16 +10,16 @@ import {
 } from '@quorate/protocol';
 import type { Item } from './item.ts';
 
-/** A thousand of these add up to a safe integer. */
+/** The largest delta. A thousand deltas of this size still add up to a safe integer. */
 const deltaMax = 2n ** 40n;
 const refusals: ReadonlySet<string> = new Set(['not-a-number', 'overflow', 'out-of-bounds']);
 
 /**
- * Adds deltas to an item by one increment of the store, which no other member can get in the way of. Returns the number
- * before. `found` may be out of date, and only tells whether it is worth trying.
+ * Adds deltas to an item with one atomic increment of the store, which cannot conflict with other members' writes.
+ * Returns the previous value. `found` may be stale, and only tells whether an increment is worth trying.
  *
- * Returns null, and changes nothing, where memcached differs from an increment: for an item that is missing, has flags or
- * spaces, has more than 53 bits, or would go below 0.
+ * Returns null, and changes nothing, where memcached differs from an increment: for an item that is missing, has flags
+ * or spaces, has more than 53 bits, or would go below 0.
  */
 export async function incrementItem(
   key: Uint8Array,
@@ -39,7 +39,7 @@ export async function incrementItem(
   const text = Buffer.from(found.data).toString('latin1');
   if (!/^\d+$/.test(text) || Number(text) + lowest < 0) return null;
   const exists = Compare.create({ key, result: Comparison.GREATER, target: Target.VERSION });
-  // With this bound the number is below 0 neither before nor after any delta.
+  // This bound ensures that the number is never negative, before or after any of the deltas.
   const requestIncrement = IncrementRequest.create({ key, by, min: by - lowest });
   const success = [{ request: { $case: 'requestIncrement', requestIncrement } } as const];
   try {

@@ -3,33 +3,35 @@ import { Rotation } from '@quorate/replica/internal';
 
 /** A change of an item up to this size needs no turn. */
 const smallMaxBytes = 4 * 1024;
-/** The most bytes of larger items that are changed at a time. A small memory budget allows less. */
+/**
+ * The maximum total size of the larger items that are being changed at once. A small memory budget lowers the limit.
+ */
 const changingMaxBytes = 8 * 1024 * 1024;
-/** The most changes that wait for a turn. */
+/** The maximum number of changes that wait for a turn. */
 const waitingMax = 65_536;
 
 type Waiter = { readonly begin: () => void; readonly reject: (error: Error) => void };
 
-/** What one change holds. */
+/** The turn and the memory that one change holds. Disposing of it releases both. */
 export type ItemHold = Disposable & {
   /** Takes a turn for an item of this size if it needs one. Returns false if the change must wait for it. */
   tryTurn(bytes: number): boolean;
   /** Resolves when the change has its turn. Rejects with `overloaded`. */
   awaitTurn(bytes: number): Promise<void>;
-  /** Pays for an item and its new value from the connection's share. Throws `overloaded` if that is used up. */
+  /** Charges the connection's share for an item and its new value. Throws `overloaded` if the share is used up. */
   pay(bytes: number): void;
 };
 
 /**
- * Limits the memory of items that are being changed. A command of twenty bytes can read and write an item of a megabyte,
- * so the size of the commands is no limit. Changes of large items take turns, and their connections alternate. So they
- * never fill the queues of the log, which all clients share.
+ * Limits the memory of items that are being changed. A command of twenty bytes can read and write an item of a
+ * megabyte, so limiting the size of commands is not enough. Changes of large items take turns, round-robin by
+ * connection. So these changes never fill the queues of the log, which all clients share.
  */
 export class ItemMemory {
   readonly #memory: FairPool;
   readonly #changingMaxBytes: number;
   readonly #waiting = new Rotation<Waiter>();
-  /** The last change that has begun may take this beyond the maximum. */
+  /** The total size of the items that have a turn. The last change to begin may push it beyond the maximum. */
   #changingBytes = 0;
 
   constructor(memory: FairPool) {
@@ -67,12 +69,14 @@ export class ItemMemory {
     };
   }
 
-  /** Refuses all changes that wait, because the cluster is unavailable. Each would otherwise wait for its own timeout in turn. */
+  /**
+   * Refuses all changes that wait, because the cluster is unavailable. Otherwise they would time out one after another.
+   */
   refuseWaiting(): void {
     while (this.#waiting.size > 0) this.#waiting.take()?.reject(replicaFailure('overloaded'));
   }
 
-  /** Nobody waits while there is room, so a new change never overtakes one. */
+  /** No change waits while there is room, so a new change never overtakes a waiting change. */
   get #hasRoom(): boolean {
     return this.#changingBytes < this.#changingMaxBytes;
   }

@@ -40,21 +40,21 @@ export type ItemStoreOptions = {
   readonly member: Pick<Member, 'linearize' | 'clock' | 'leases' | 'readTurns' | 'clusterVersion'>;
   /** The methods of the API, by path. */
   readonly methods: ReadonlyMap<string, ApiMethod>;
-  /** The memory that clients share. A connection pays for the items that its commands hold. */
+  /** The memory pool that clients share. A connection is charged for the items that its commands hold. */
   readonly memory: FairPool;
   readonly slowRequests: SlowRequests | undefined;
-  /** Items have keys that begin with it. */
+  /** The prefix of every item's key in the store. */
   readonly prefix: string;
-  /** The longest time of a read in milliseconds. */
+  /** The timeout of a read, in milliseconds. */
   readonly timeoutMaxMs: number;
 };
 
-/** The result of a change, and the item after it, or null if there is none. */
+/** The result of a change, and the item after the change, which is null if the item does not exist. */
 export type Changed<Result> = { readonly result: Result; readonly item: Item | null };
 
-/** How often a change is tried again because another member has changed the item meanwhile. */
+/** The maximum number of attempts at a change. It is retried when another member has changed the item meanwhile. */
 const attemptsMax = 64;
-/** The most changes of an item that are made together. */
+/** The maximum number of changes to one item that are batched into one write. */
 const togetherMax = 1_000;
 /** How many items are deleted in one step. */
 const deletionMaxItems = 1_000;
@@ -63,8 +63,8 @@ const { range, put, deleteRange, txn } = kvService.methods;
 const noBytes = new Uint8Array(0);
 
 /**
- * The items of memcached's protocol in the store. Each request is one of the API's methods, with their limits,
- * permissions, metrics and audit log. All reject with an ApiError.
+ * Keeps memcached items in the store. Each request calls the API's methods, so their limits, permissions, metrics and
+ * audit log apply. All methods reject with an ApiError.
  */
 export class ItemStore {
   readonly #options: ItemStoreOptions;
@@ -81,32 +81,32 @@ export class ItemStore {
     this.#leases = new SharedLeases(options.member, options.timeoutMaxMs);
   }
 
-  /** The member stops. */
+  /** Called when the member stops. */
   stop(): void {
     this.#leases.stop();
   }
 
-  /** After this, `read` finds everything that was acknowledged before the call. */
+  /** A read barrier: afterwards, `read` sees every write to `keys` that was acknowledged before this call. */
   async catchUp(keys: readonly string[], call: IncomingCall): Promise<void> {
     await this.#linearize(() => keys.map((key) => toKeyRange(this.#keyOf(key), noBytes)), call);
   }
 
   /**
-   * Resolves when a long command may go on. In the meantime others do, and the member does other work. Rejects with a
-   * ReplicaError if the member stops, or if too many wait already.
+   * Lets other commands and the member's other work run, and resolves when a long command may continue. Rejects with a
+   * ReplicaError if the member stops, or if too many commands are waiting already.
    */
   async turn({ connection: caller }: IncomingCall): Promise<void> {
     await this.#options.member.readTurns.run(oneTurn(), { deadlineMs: Infinity, caller });
   }
 
-  /** Reads an item from this member's data, which may be behind. */
+  /** Reads an item from this member's data, which may be stale. */
   async read(key: string, call: IncomingCall): Promise<Item | null> {
     const request = RangeRequest.create({ key: this.#keyOf(key), serializable: true });
     const { kvs } = await this.#call(range, request, call);
     return toItem(kvs[0]);
   }
 
-  /** Stores an item, whatever is there. Returns its revision. */
+  /** Stores an item unconditionally. Returns its revision. */
   async put(key: string, content: ItemContent, expiry: StoredExpiry, call: IncomingCall): Promise<number> {
     const write = async (lease: bigint): Promise<number> => {
       const request = PutRequest.create({ key: this.#keyOf(key), value: encodeContent(content), lease });
@@ -131,8 +131,8 @@ export class ItemStore {
   }
 
   /**
-   * The same, for changes that `inOneStep` takes. Those that wait for their turn and come from the same user and host
-   * are made together, so that a counter can be incremented more often than the log is written. `delta` is what `change` adds.
+   * Like `change`, for changes that `inOneStep` accepts. Waiting changes from the same user and host are batched, so
+   * that a counter can be incremented more often than the log is written. `delta` is the amount that `change` adds.
    */
   async calculate<Result>(
     key: string,
@@ -183,7 +183,7 @@ export class ItemStore {
   ): Promise<Changed<Result>> {
     using hold = this.#memory.hold(call.connection);
     try {
-      // What this member has is nearly always the latest, and otherwise the store refuses the write.
+      // The local copy is nearly always current. If it is stale, the compare-and-swap fails and the change is retried.
       let found = await this.#readOrMeasure(key, hold, call);
       if (typeof found === 'number') {
         await hold.awaitTurn(found);
@@ -196,7 +196,10 @@ export class ItemStore {
     }
   }
 
-  /** Returns only the size of an item whose change must wait, so that the item is not in memory meanwhile. */
+  /**
+   * Reads an item. If its change must wait for a turn, returns only its size, so that the item is not in memory
+   * meanwhile.
+   */
   async #readOrMeasure(key: string, hold: ItemHold, call: IncomingCall): Promise<Item | null | number> {
     const found = await this.read(key, call);
     return found === null || hold.tryTurn(found.data.length) ? found : found.data.length;
@@ -224,7 +227,10 @@ export class ItemStore {
     throw new ApiError('unavailable', 'quorate: too many others change this item', 'none');
   }
 
-  /** The seconds until an item expires, or null if it never does. The connection pays for the item while it waits. */
+  /**
+   * The seconds until an item expires, or null if it never does. The connection is charged for the item during the
+   * lookup.
+   */
   async remainingSeconds({ lease, data }: Item, call: IncomingCall): Promise<number | null> {
     if (lease === 0n) return null;
     const request = LeaseTimeToLiveRequest.create({ ID: lease });
@@ -267,8 +273,8 @@ export class ItemStore {
   }
 
   /**
-   * Writes if the item is still the one that was found. Returns null, and writes nothing, if the item is already what it
-   * should be.
+   * A compare-and-swap: writes only if the item has not changed since `found` was read. Returns null, and writes
+   * nothing, if the write would not change the item.
    */
   async #replace(
     key: string,
@@ -282,7 +288,7 @@ export class ItemStore {
       return this.#writeIf(key, found, { $case: 'requestDeleteRange', requestDeleteRange }, () => null, call);
     }
     const { content, expiry } = write;
-    // Without a lease, the item keeps the one that it has.
+    // If no lease is given, the item keeps its current lease.
     const replaceWith = async (given?: bigint): Promise<Attempt | null> => {
       const lease = given ?? found?.lease ?? 0n;
       if (content === null && lease === found?.lease) return null;
@@ -327,7 +333,10 @@ export class ItemStore {
     return { isWritten: false, item: toItem(response.responseRange.kvs[0]) };
   }
 
-  /** Calls `write` with a lease for an item. Does so again if the lease was revoked, or has ended without items. */
+  /**
+   * Calls `write` with a lease for an item. Retries once with a new lease if the lease was revoked, or has ended
+   * without items, or the user may no longer use it.
+   */
   async #withLease<Result>(
     seconds: number,
     call: IncomingCall,
@@ -351,7 +360,7 @@ export class ItemStore {
     }
   }
 
-  /** It is no method of the API, so it is timed here, as the range that it is for. */
+  /** A read barrier is not an API method, so it is timed here. A slow barrier is reported as a Range request. */
   async #linearize(ranges: () => readonly KeyRange[], { connection }: IncomingCall): Promise<void> {
     const { member, timeoutMaxMs, slowRequests } = this.#options;
     const startedMs = member.clock.monotonicMs();
@@ -388,14 +397,17 @@ export class ItemStore {
   }
 }
 
-/** Changes of an item that will be made together. */
+/** A batch of changes to one item that waits for its turn. */
 type WaitingChanges<Result> = {
   readonly changes: ItemChange<Result>[];
   readonly deltas: bigint[];
   readonly results: Promise<readonly Result[]>;
 };
 
-/** The item that was written, or the present one if another client was quicker. Null if there is none. */
+/**
+ * The item that was written, or the current item if another client changed it first. `item` is null if the item does
+ * not exist.
+ */
 type Attempt = { readonly isWritten: boolean; readonly item: Item | null };
 
 function* oneTurn(): SlicedRead<void> {

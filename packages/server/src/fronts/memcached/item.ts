@@ -4,7 +4,7 @@ export const flagsMax = 0xffff_ffff;
 /** What a client stores under a key. */
 export type ItemContent = {
   readonly data: Uint8Array;
-  /** The client's own number, which says for example how the data is encoded. */
+  /** An opaque number from the client, which says for example how the data is encoded. */
   readonly flags: number;
   /** A client has said that the data is out of date, but may still be used. */
   readonly isStale: boolean;
@@ -16,7 +16,7 @@ export type ItemContent = {
 export type Item = ItemContent & {
   /** The revision that wrote the item. Clients know it as "cas unique". */
   readonly revision: number;
-  /** The lease with which the item ends. 0 if it never expires. */
+  /** The lease with which the item expires. 0 if the item never expires. */
   readonly lease: bigint;
 };
 
@@ -31,12 +31,13 @@ const trailerMaxBytes = 2 + 'flags=4294967295 stale claimed'.length;
 type Trailer = Omit<ItemContent, 'data'> & { readonly start: number };
 
 /**
- * The value of an item's key. It is the data alone, so that other clients of the store can read and write it. Only if
- * the item has flags or marks, they follow as text: a zero byte, a line feed, and for example `flags=2 stale`.
+ * Encodes an item as a value of the store. The value is normally just the data, so that other clients of the store can
+ * read and write it. If the item has flags or marks, a trailer follows: a zero byte, a line feed, and text such as
+ * `flags=2 stale`.
  */
 export function encodeContent(content: ItemContent): Uint8Array {
   const { data, flags, isStale, isClaimed } = content;
-  // Data that ends like a trailer gets one, so that only this one is taken off again.
+  // If the data itself ends like a trailer, add a real trailer, so that decoding strips only the added one.
   if (flags === 0 && !isStale && !isClaimed && findTrailer(data) === null) return data;
   const words = `\0\nflags=${flags}${isStale ? ' stale' : ''}${isClaimed ? ' claimed' : ''}`;
   return Buffer.concat([data, Buffer.from(words, 'latin1')]);
@@ -51,7 +52,7 @@ export function decodeContent(value: Uint8Array): ItemContent {
 
 function findTrailer(value: Uint8Array): Trailer | null {
   const from = Math.max(0, value.length - trailerMaxBytes);
-  // Most values have no zero byte there, which is quickly seen.
+  // Fast path: most values have no zero byte near their end, and so no trailer.
   let zero = value.length - 1;
   while (zero >= from && value[zero] !== 0) zero -= 1;
   if (zero < from) return null;

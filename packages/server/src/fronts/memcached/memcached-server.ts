@@ -8,9 +8,9 @@ import { ServerCommands } from './server-commands.ts';
 import type { Service } from './service.ts';
 import { Statistics } from './statistics.ts';
 
-/** What a write has beside the data of an item: the key, its prefix, the conditions, and so on. */
+/** The size that a write needs besides the item's data: the key, its prefix, the conditions, and so on. */
 const overheadBytes = 2_048;
-/** The system finds out after this time whether a silent client still exists, in milliseconds. */
+/** The idle time after which TCP keepalive probes check that a client still exists, in milliseconds. */
 const keepaliveDelayMs = 60_000;
 
 /** Serves memcached's protocol, the classic and the meta commands. */
@@ -74,7 +74,7 @@ export class MemcachedServer implements Front {
     connection.start();
   }
 
-  /** Closes idle connections now, and the others when their commands have run. */
+  /** Closes idle connections now, and busy connections when their commands have run. */
   stop(): void {
     this.#isStopping = true;
     this.#service.items.stop();

@@ -3,7 +3,7 @@ import { signed32, unsigned32, unsigned64 } from './numbers.ts';
 import { parseMetaLine } from './parse-meta-line.ts';
 import { badFormat, dataMaxBytes, keyMaxBytes, type ParsedLine, unknownCommand } from './parsed-line.ts';
 
-/** Parses a line without its end. It has one character for each byte. */
+/** Parses a command line without its line ending. The string has one character for each byte. */
 export function parseLine(line: string): ParsedLine {
   const words = line.split(' ').filter((word) => word !== '');
   const [name = ''] = words;
@@ -112,7 +112,7 @@ function parseDelete(words: readonly string[]): ParsedLine {
   if (words.length < 2 || words.length > 4) return unknownCommand;
   const [, key = '', ...rest] = words;
   const isSilent = rest.at(-1) === 'noreply';
-  // Old clients send a zero, which once was a time.
+  // Old clients send a zero, which was a time argument in earlier versions of the protocol.
   const isValid = ['', '0', 'noreply', '0 noreply'].includes(rest.join(' '));
   if (!isValid) return refused(`${badFormat}.  Usage: delete <key> [noreply]`, isSilent);
   if (isTooLong(key)) return refused(badFormat, isSilent);

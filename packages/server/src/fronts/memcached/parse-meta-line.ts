@@ -25,11 +25,11 @@ class MetaFlags {
 
 const opaqueMaxBytes = 32;
 const flagsMaxCount = 20;
-/** The flags without a token, and those whose token everybody else may choose. */
+/** The flags that need no parsing: they have no token, or the client may choose any token. */
 const freeFlags = 'bkstcfvhluqxIOPL';
 const badToken = 'CLIENT_ERROR bad token in command line format';
 
-/** The other flags, with what checks their token, and the reply to a wrong one. */
+/** The remaining flags, each with the parser of its token and the reply to an invalid token. */
 const tokenRules: ReadonlyMap<
   string,
   { readonly parse: (token: string) => unknown; readonly reply: string }
@@ -144,7 +144,7 @@ function parseMetaArithmetic(key: string, reply: MetaReply, flags: MetaFlags): P
   };
 }
 
-/** The reply to flags that make no sense. Null if they do. */
+/** The error reply to invalid flags. Null if the flags are valid. */
 function problemOf(flags: MetaFlags): string | null {
   if (flags.all.length > flagsMaxCount) return 'CLIENT_ERROR options flags are too long';
   const seen = new Set<string>();
@@ -164,7 +164,7 @@ function replyOf(keyText: string, flags: MetaFlags): MetaReply {
   return { style: 'meta', flags: flags.all, isQuiet: flags.has('q'), keyText };
 }
 
-/** The key in bytes. Null if it should be in base64 and is not. */
+/** The decoded key, with one character for each byte. Null if the flag `b` is set and the key is not valid base64. */
 function keyOf(keyText: string, flags: MetaFlags): string | null {
   if (!flags.has('b')) return keyText;
   const isBase64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(keyText);

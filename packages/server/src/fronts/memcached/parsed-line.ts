@@ -12,7 +12,7 @@ export type ParsedLine =
 /** The longest key in bytes. */
 export const keyMaxBytes = 250;
 
-/** The largest length of data that is believed. After a larger one, nothing is skipped. */
+/** The largest valid data length. If a command states a larger length, it is refused and no data is skipped. */
 export const dataMaxBytes = 2 ** 31 - 3;
 
 export const unknownCommand: RefusedCommand = refused('ERROR');

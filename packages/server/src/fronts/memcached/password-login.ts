@@ -3,8 +3,8 @@ import type { ApiMethod, IncomingCall, Tokens } from '@quorate/api/internal';
 import { AuthenticateRequest, type AuthenticateResponse, type Author, authService } from '@quorate/protocol';
 
 /**
- * Finds out who sends a name and a password, with a space between them. Like other logins, it is in the audit log, and
- * too many failures are refused. Rejects with an ApiError. Null if the text has no space.
+ * Authenticates a user name and a password, separated by a space. Like any login, it is audited, and is refused after
+ * too many failures. Rejects with an ApiError. Returns null if the text has no space.
  */
 export async function logIn(
   text: string,

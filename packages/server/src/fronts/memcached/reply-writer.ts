@@ -3,17 +3,17 @@ import type { Connection } from '@quorate/api/internal';
 import type { Answer } from './command-executor.ts';
 import type { Service } from './service.ts';
 
-/** Longer data is sent as it is, and not copied into a text. */
+/** Longer data is written to the socket directly, and not copied into the buffered string. */
 const copiedMaxBytes = 2_048;
-/** Replies are collected up to this size. */
+/** Replies are buffered up to this size. */
 const textMaxLength = 16 * 1024;
 
-/** The time in which a client must read the replies that wait for it, in milliseconds. */
+/** The timeout for a client to read its pending replies, in milliseconds. */
 const unreadMaxMs = 60_000;
 
 /**
- * Sends replies, and waits for a client that does not read them. Closes its connection if that takes too long, or if such
- * clients leave no memory for others.
+ * Sends replies, and respects the client's backpressure. Closes the connection if the client takes too long to read, or
+ * if the memory pool has no room for its unread replies.
  */
 export class ReplyWriter {
   readonly #socket: Socket;

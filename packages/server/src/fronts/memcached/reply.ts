@@ -8,13 +8,13 @@ export type ItemFacts = {
   readonly cas?: number;
   /** The seconds until the item expires. Null: it never does. */
   readonly ttl?: number | null;
-  /** This member does not know when items were read, so it says that each is in use. */
+  /** The member does not track when items are read, so it reports every item as just accessed. */
   readonly isInUse?: boolean;
 };
 
 /** The first line of the reply to a meta command: a code, and what the flags of the command ask for. */
 export function metaLine(code: string, { flags, keyText }: MetaReply, facts: ItemFacts = {}): string {
-  // A key in base64 comes with the flag that says so.
+  // A base64 key is returned with the flag `b`, which marks it as base64.
   const key = flags.includes('b') ? `${keyText} b` : keyText;
   const words = flags.map((flag) => wordFor(flag, key, facts)).filter((word) => word !== null);
   return [code, ...words].join(' ');
@@ -46,7 +46,7 @@ function wordFor(flag: string, key: string, { size, flags, cas, ttl, isInUse }: 
 /** The reply of memcached to a client that has not logged in. */
 export const unauthenticated = 'CLIENT_ERROR unauthenticated';
 
-/** Replies by the messages of the errors, which are the same for all protocols. */
+/** Maps error messages, which are the same in all protocols, to memcached's replies. */
 const knownReplies: ReadonlyMap<string, string> = new Map([
   [replicaErrors['request-too-large'].message, 'SERVER_ERROR object too large for cache'],
   [storeErrors['no-space'].message, 'SERVER_ERROR out of memory storing object'],

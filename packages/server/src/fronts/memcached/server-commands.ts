@@ -22,7 +22,7 @@ type ServerCommand = Extract<
   { readonly kind: 'flush' | 'stats' | 'version' | 'verbosity' | 'no-op' }
 >;
 
-/** Clients decide by the version which commands they may send. */
+/** The reported memcached version. Clients use it to decide which commands they may send. */
 const memcachedVersion = '1.6.18';
 
 /** Commands that concern the server, not an item. */
@@ -35,7 +35,7 @@ export class ServerCommands {
     this.#startMs = options.clock.monotonicMs();
   }
 
-  /** Rejects only if the server has a fault. */
+  /** Rejects only on an internal error. */
   async execute(command: ServerCommand, call: IncomingCall): Promise<Answer> {
     switch (command.kind) {
       case 'no-op':
@@ -78,7 +78,7 @@ export class ServerCommands {
       case 'reset':
         statistics.reset();
         return ['RESET\r\n'];
-      // Items are not in slabs here.
+      // These reports are empty, because Quorate does not keep items in slabs.
       case 'items':
       case 'slabs':
       case 'sizes':

@@ -16,7 +16,7 @@ export type Service = {
   readonly methods: ReadonlyMap<string, ApiMethod>;
   /** The memory for commands that are being received, and for replies that were not read. */
   readonly memory: FairPool;
-  /** The largest data of an item in bytes. */
+  /** The maximum size of an item's data, in bytes. */
   readonly valueMaxBytes: number;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -2,17 +2,23 @@ import { type Member, toApiError } from '@quorate/api/internal';
 import { thisMember } from '@quorate/kv';
 import type { Timer } from '@quorate/replica';
 
-/** The most items that share a lease. They are deleted in one step when it ends, which delays other requests. */
+/** The maximum number of items per lease. They are deleted in one step when it expires, which delays other requests. */
 const itemsMax = 1_000;
-/** Items with the same lease end within this time, or within this part of their time if that is longer. */
+/**
+ * Items that share a lease have expiry times within this window, or within this fraction of their TTL if that is
+ * longer.
+ */
 const stepMinMs = 250;
 const stepPart = 1 / 1024;
 /**
- * Leases last for whole seconds, and for some seconds at least. This member ends those that should be shorter than a
- * minute in time, so that the difference is not noticed.
+ * A lease's TTL is a whole number of seconds and has a minimum. For items with a TTL up to this limit, this member
+ * revokes the lease on time, so that clients do not notice the difference.
  */
 const endedHereMaxSeconds = 60;
-/** The time of day and the member's clock differ by so much more if the host was suspended. */
+/**
+ * If the offset between the wall clock and the monotonic clock changes by this much, assume that the host was
+ * suspended.
+ */
 const suspensionMinMs = 1_000;
 
 type SharedLease = {
@@ -23,21 +29,21 @@ type SharedLease = {
 };
 
 /**
- * Gives leases to items that should end at nearly the same time. A lease for each item would take a kilobyte of memory at
- * every member.
+ * Shares one lease among items that expire at nearly the same time. A lease for each item would take a kilobyte of
+ * memory at every member.
  *
- * An item never ends early. If this member fails, or the leader, items may end some seconds late.
+ * An item never expires early. If this member or the leader fails, items may expire some seconds late.
  */
 export class SharedLeases {
   readonly #member: Pick<Member, 'clock' | 'leases'>;
   readonly #timeoutMs: number;
-  /** The leases that take more items, by their owner and end. */
+  /** The leases that still accept items, by expiry time and owner. */
   readonly #open = new Map<string, SharedLease>();
   readonly #timers = new Set<Timer>();
   #aheadMs: number;
   #isStopped = false;
 
-  /** `timeoutMs` limits the time to end a lease. */
+  /** `timeoutMs` is the timeout for revoking a lease. */
   constructor(member: Pick<Member, 'clock' | 'leases'>, timeoutMs: number) {
     this.#member = member;
     this.#timeoutMs = timeoutMs;
@@ -45,8 +51,8 @@ export class SharedLeases {
   }
 
   /**
-   * Returns a lease for one item that lasts at least so many seconds. Users do not share leases, because whoever may
-   * attach a key to a lease must be permitted to write all its keys. `grant` makes a lease.
+   * Returns a lease for one item. The lease lasts at least `seconds`. Users do not share leases, because whoever may
+   * attach a key to a lease must be permitted to write all its keys. `grant` creates a lease.
    */
   async take(
     owner: string,
@@ -56,7 +62,7 @@ export class SharedLeases {
     const { clock } = this.#member;
     const nowMs = clock.monotonicMs();
     this.#forgetAfterSuspension(clock.wallMs() - nowMs);
-    // Powers of two, so that items with different times can share a lease, too.
+    // The windows grow in powers of two, so that items with different TTLs can share a lease too.
     const stepMs =
       stepMinMs * 2 ** Math.max(0, Math.floor(Math.log2((seconds * 1_000 * stepPart) / stepMinMs)));
     const endMs = Math.ceil((nowMs + seconds * 1_000) / stepMs) * stepMs;
@@ -79,12 +85,12 @@ export class SharedLeases {
     }
   }
 
-  /** Somebody has revoked a lease of this owner, or the owner has lost a permission. */
+  /** Stops reusing an owner's leases. Called when one of them was revoked, or the owner has lost a permission. */
   forget(owner: string): void {
     for (const [group, lease] of this.#open) if (lease.owner === owner) this.#open.delete(group);
   }
 
-  /** Leaves it to the leader to end the leases. */
+  /** Cancels the revocation timers, and leaves it to the leader to expire the leases. */
   stop(): void {
     this.#isStopped = true;
     for (const timer of this.#timers) timer.cancel();
@@ -98,14 +104,17 @@ export class SharedLeases {
       this.#timers.delete(timer);
       const call = { deadlineMs: clock.monotonicMs() + this.#timeoutMs, author: thisMember };
       leases.revoke(id, call).catch((error: unknown) => {
-        // The leader ends it a little later.
+        // If the revocation fails, the leader expires the lease a little later.
         if (toApiError(error) === null) throw error;
       });
     });
     this.#timers.add(timer);
   }
 
-  /** While the host is suspended, its clock stands still, but the leases go on and end earlier than it says. */
+  /**
+   * While the host is suspended, its monotonic clock stands still, but the leases keep running. They then expire before
+   * their `endMs`, so they must not be reused.
+   */
   #forgetAfterSuspension(aheadMs: number): void {
     if (Math.abs(aheadMs - this.#aheadMs) < suspensionMinMs) return;
     this.#open.clear();

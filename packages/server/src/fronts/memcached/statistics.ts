@@ -35,7 +35,7 @@ export class Statistics {
     this.#counts.set(name, (this.#counts.get(name) ?? 0) + count);
   }
 
-  /** Counts a command that found an item, or did not. */
+  /** Counts a hit or a miss of a command. */
   addSearch(name: string, isFound: boolean): void {
     this.add(`${name}_${isFound ? 'hits' : 'misses'}`);
   }

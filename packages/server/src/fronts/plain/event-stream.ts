@@ -3,11 +3,14 @@ import type { Clock } from '@quorate/replica';
 import { writePiece } from '../gateway/answer-writer.ts';
 import type { HttpResponse } from '../http-messages.ts';
 
-/** Proxies close silent connections, and only a write finds out that a client is gone. */
+/** The heartbeat interval. Proxies close idle connections, and only a write detects that a client is gone. */
 const heartbeatMs = 15_000;
 const comment = Buffer.from(':\n\n');
 
-/** Takes the next events only when the last have left, so a slow reader falls behind in the store, not in memory. */
+/**
+ * Writes server-sent events. It takes the next events only after the previous ones have been sent, so a slow reader's
+ * backlog stays in the store and not in memory.
+ */
 export async function writeEvents(
   response: HttpResponse,
   events: AsyncIterable<Uint8Array>,
@@ -25,7 +28,7 @@ export async function writeEvents(
   };
   let timer = clock.setTimer(heartbeatMs, beat);
   const pieces = events[Symbol.asyncIterator]();
-  // A variable in the loop would keep the last piece while the stream is idle.
+  // This is a function because a variable in the loop would keep the last piece in memory while the stream is idle.
   const writeNext = async (): Promise<boolean> => {
     const { done, value: piece } = await pieces.next();
     isIdle = false;

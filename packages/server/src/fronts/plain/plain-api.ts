@@ -15,7 +15,9 @@ import type { HttpRequest, HttpResponse } from '../http-messages.ts';
 import { isOrderedWrite } from '../pipelined-writes.ts';
 import { writeEvents } from './event-stream.ts';
 
-/** Carries the routes of `/kv/` over connections. It only adapts: `PlainRoutes` of the API decides what is answered. */
+/**
+ * Serves the `/kv/` routes over HTTP connections. It is only an adapter: the API's `PlainRoutes` decides the response.
+ */
 export class PlainApi {
   readonly #context: FrontContext;
   readonly #bodyTimeoutMs: number;
@@ -30,7 +32,7 @@ export class PlainApi {
   async handle(request: HttpRequest, response: HttpResponse): Promise<void> {
     const { api, clock } = this.#context;
     const call = new HttpCall(request, response);
-    // It holds the request while the call waits, and then the answer until that is read.
+    // Reserves memory for the request while the call waits, and then for the response until the client has read it.
     const held = new Reservation(api.memory, call.connection);
     if (isOrderedWrite(request)) call.batch = this.#order.enter(call.connection);
     try {
@@ -54,7 +56,7 @@ export class PlainApi {
     }
   }
 
-  /** The content type is ignored: `curl -d` calls everything a form. */
+  /** The content type is ignored, because `curl -d` labels every body as a form. */
   async #readValue(request: HttpRequest, reservation: Reservation): Promise<Uint8Array> {
     if (request.method === 'GET' || request.method === 'HEAD') return new Uint8Array();
     const { clock, api } = this.#context;
@@ -71,7 +73,7 @@ export class PlainApi {
 
 function send(response: HttpResponse, { status, headers, body }: PlainAnswer): void {
   if (response.destroyed) return;
-  // Do not read the rest of a refused request. HTTP/2 resets the stream instead.
+  // Close the connection to avoid reading the rest of a refused request. HTTP/2 resets the stream instead.
   if (status >= 400 && response.req.complete === false) response.setHeader('connection', 'close');
   response.writeHead(status, headers);
   response.end(body);

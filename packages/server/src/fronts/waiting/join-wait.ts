@@ -4,17 +4,20 @@ import type { Clock } from '@quorate/replica';
 
 type CancelSignal = IncomingCall['signal'];
 
-/** Times are in milliseconds. */
+/** How long requests are held before they are refused, in milliseconds. */
 const holdLimits = {
-  /** The commands of all releases make four attempts, and should go on for their five seconds. */
+  /** The CLI commands of all releases make four attempts, which together should last for their five-second timeout. */
   minMs: 1_250,
   /** The longest that Quorate's client is kept from trying another member. */
   ownClientMaxMs: 5_000,
-  /** The members of a new cluster wait for each other at first, and other clients may not retry meanwhile. */
+  /**
+   * The time allowed for a normal start, in which the members of a new cluster wait for each other. Third-party clients
+   * may not retry, so their requests are held until this time has passed.
+   */
   ordinaryStartMs: 10_000,
 } as const;
 
-/** Why a member waits to join, and the requests that wait with it. The fronts limit their number. */
+/** The reason why a member is waiting to join, and the requests held meanwhile. The fronts limit their number. */
 export class JoinWait {
   reason: string;
   readonly #clock: Clock;
@@ -33,7 +36,7 @@ export class JoinWait {
     return new ApiError('unavailable', notJoinedMessage(this.reason), 'none');
   }
 
-  /** How long a request waits for the member before it is refused. It hears the reason before its own `timeoutMs`. */
+  /** How long to hold a request before refusing it. The client gets the reason before its own `timeoutMs` expires. */
   holdMs(timeoutMs: number | null, isOwnClient: boolean): number {
     const { minMs, ownClientMaxMs, ordinaryStartMs } = holdLimits;
     const wantedMs = isOwnClient
@@ -42,7 +45,10 @@ export class JoinWait {
     return Math.min(Math.max(minMs, wantedMs), 0.9 * (timeoutMs ?? Infinity));
   }
 
-  /** Resolves when the wait is over, or after `maxMs` unless that is null. Rejects with an ApiError if `signal` is aborted. */
+  /**
+   * Resolves when the wait is over, or after `maxMs` unless that is null. Rejects with an ApiError if `signal` is
+   * aborted.
+   */
   async hold(maxMs: number | null, signal: CancelSignal): Promise<void> {
     if (!this.#isOver && !signal.aborted) {
       const { promise, resolve } = Promise.withResolvers<void>();

@@ -36,7 +36,7 @@ export type WaitingFrontOptions = {
   readonly wait: JoinWait;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The port for metrics has no gRPC. */
+  /** False for the metrics port, which does not serve gRPC. */
   readonly hasGrpc: boolean;
   readonly connectionsMax: number;
   readonly memoryMaxBytes: number;
@@ -46,7 +46,7 @@ export type WaitingFrontOptions = {
 /** What serves the port once the member has joined. */
 export type Successor = { readonly front: Front; readonly methods: ReadonlyMap<string, ApiMethod> };
 
-/** These ask how the member is, so the refusal is their answer. */
+/** These methods ask for the member's state. They are refused at once, because the refusal describes that state. */
 const askingForState: ReadonlySet<string> = new Set(
   [
     maintenanceService.methods.status,
@@ -59,14 +59,15 @@ const askingForState: ReadonlySet<string> = new Set(
 
 const connectionCallsMax = 2_048;
 const keepaliveIntervalMs = 2 * 60 * 60 * 1000;
-/** The most HTTP requests that wait. One connection of HTTP/2 can send thousands. */
+/** The maximum number of held HTTP requests. A single HTTP/2 connection can send thousands. */
 const heldRequestsMax = 1_024;
 
 /**
- * Serves a port while the member waits to join. It answers probes, and refuses all else with the reason. It holds a request for
- * a while first, and passes it on if the member begins to serve meanwhile.
+ * Serves a port while the member waits to join. It answers probes, and refuses all other requests with the reason for
+ * the wait. It first holds a request for a while, and forwards the request if the member starts serving meanwhile.
  *
- * A client in Go gets no handshake until then: it would send a share of its writes here, and retries none at another member.
+ * A Go client gets no HTTP/2 handshake until the member serves. Otherwise it would send a share of its writes here, and
+ * it never retries a write at another member.
  */
 export class WaitingFront {
   readonly #options: WaitingFrontOptions;
@@ -74,7 +75,7 @@ export class WaitingFront {
   readonly #http: HttpServer;
   readonly #grpc: GrpcServer;
   readonly #handshakes: HandshakeGate;
-  /** The connections that no server of this front has yet. */
+  /** The connections that have not been passed to the HTTP or gRPC server yet. */
   readonly #undecided = new Set<Socket>();
   #heldRequests = 0;
   #successor: Successor | null = null;
@@ -116,7 +117,10 @@ export class WaitingFront {
     });
   }
 
-  /** Passes all that arrives from now on to the successor, and asks clients to connect again. End the wait afterwards. */
+  /**
+   * Passes new connections and requests to the successor, and asks clients to reconnect. The caller must end the
+   * `JoinWait` afterwards.
+   */
   handOver(successor: Successor): void {
     this.#successor = successor;
     this.#grpc.stop();
@@ -136,14 +140,14 @@ export class WaitingFront {
       server.accept(socket);
       return;
     }
-    // A stream notices only in the next tick that its reader has left, and would not wake the next one before.
+    // A stream notices only in the next tick that its reader was removed. Until then it would not wake a new reader.
     nextTick(() => {
       if (!socket.destroyed) front.accept(socket);
     });
   }
 
   #methodFor({ path, requestStream, responseStream }: MethodDescription<unknown, unknown>): ApiMethod {
-    // Both tables are made from the same declarations, so the methods of a path are of one kind.
+    // This front's methods and the successor's come from the same declarations, so a path has the same kind in both.
     const served = async <Kind extends ApiMethod['kind']>(_kind: Kind, call: IncomingCall) =>
       (await this.#awaitMethod(path, call)) as Extract<ApiMethod, { kind: Kind }>;
     if (requestStream) {
@@ -199,7 +203,7 @@ export class WaitingFront {
     front.answer(response);
   }
 
-  /** Resolves with whether the client is still there. */
+  /** Holds an HTTP request. Resolves with whether the client is still connected. */
   async #hold(response: HttpResponse): Promise<boolean> {
     const { wait } = this.#options;
     const gone = new AbortController();
@@ -219,7 +223,10 @@ export class WaitingFront {
   }
 }
 
-/** The member is alive, because a restart would not help it, but not ready. Null if the path is no probe. */
+/**
+ * Answers a probe: the member is live, because a restart would not help, but not ready. Null if the path is not a
+ * probe.
+ */
 function probeAnswer(path: string, { message }: ApiError): Answer | null {
   if (path === '/health') return json(503, { health: 'false', reason: message });
   if (!isProbe(path)) return null;

@@ -13,13 +13,16 @@ export type WaitingPortsOptions = {
   readonly maxRequestBytes: number;
 };
 
-/** memcached's protocol has no refusal that its clients retry, so its connections go on waiting. */
+/** The memcached port is left out: its protocol has no error that clients retry, so its connections keep waiting. */
 const servedOptions = ['listenClientUrls', 'listenClientHttpUrls', 'listenMetricsUrls'] as const;
 
 /** What the encoding of a call adds to the largest request. The API checks the exact limit. */
 const messageOverheadBytes = 512 * 1024;
 
-/** Lets a member that waits to join say why on its ports. In a start without such a wait it does nothing. */
+/**
+ * Serves the ports of a member that is waiting to join, to tell clients why. Does nothing if the start has no such
+ * wait.
+ */
 export class WaitingPorts {
   readonly #options: WaitingPortsOptions;
   readonly #fronts = new Map<FrontOption, WaitingFront>();
@@ -30,7 +33,7 @@ export class WaitingPorts {
     this.#options = options;
   }
 
-  /** The first reason takes the ports, and a later one replaces it. */
+  /** Reports why the member is waiting. The first call starts serving the ports, and later calls replace the reason. */
   report(reason: string): void {
     if (this.#isHandedOver) return;
     if (this.#wait !== null) {
@@ -54,15 +57,18 @@ export class WaitingPorts {
     }
   }
 
-  /** Passes what waits at the port of an option to its successor. Call it for all ports in one iteration. */
+  /**
+   * Passes the connections and requests that wait at an option's port to its successor. Call it for all ports in the
+   * same iteration of the event loop.
+   */
   handOver(option: FrontOption, successor: Successor): void {
     this.#isHandedOver = true;
     this.#fronts.get(option)?.handOver(successor);
-    // The requests go on only after this iteration, when the other ports have their successors too.
+    // The held requests resume only after this iteration, when the other ports have their successors too.
     this.#wait?.end();
   }
 
-  /** Refuses what still waits, and closes the connections. */
+  /** Refuses the requests that are still held, and closes the connections. */
   stop(): void {
     this.#wait?.end();
     for (const front of this.#fronts.values()) front.stop();
