@@ -13,13 +13,14 @@ import type { StorageErrorCode } from '@quorate/storage';
  * - `engine-failed`: the engine could not be opened.
  * - `inconsistent-data`: the log and the engine do not belong together.
  * - `cluster-unreachable`: no member of the cluster to join answers, or none is named.
- * - `clusters-differ`: the named members belong to several clusters, or to another than this member's.
+ * - `clusters-differ`: the named members belong to several clusters, or to a cluster other than this member's.
  * - `not-added`: the cluster does not know this member. Add it first.
  * - `already-started`: this member has run before, but its data is not in this directory.
  * - `runs-alone`: the directory has a cluster of this member alone, and the configuration names others.
  * - `discovery-failed`: the members could not be found by DNS.
  * - `unusable-token-key`: a key that `auth-token` names is missing, or does not fit.
- * - `unusable-backup`: a file or a variable for `backup-url` is missing or wrong. A bucket that fails only delays a first start.
+ * - `unusable-backup`: a file or a variable for `backup-url` is missing or wrong. A failing bucket does not cause
+ *   this error: it only delays a first start.
  * - `backup-exists`: the member has no data, and would bootstrap an empty cluster beside the backup of that cluster, or
  *   in a directory whose restore did not finish.
  * - `removed`: the member was removed from its cluster.
@@ -64,8 +65,8 @@ export class ServerError extends Error {
   override readonly name = 'ServerError';
   readonly code: ServerErrorCode;
   /**
-   * @internal Set with `runs-alone`: whether the member's log has another peer URL than its options, so that no peer could
-   * join it. The property is not enumerable, so it is neither printed nor cloned.
+   * @internal Set with `runs-alone`: whether the peer URL in the member's log differs from its options, so that no peer
+   * could join it. The property is not enumerable, so it is neither printed nor cloned.
    */
   declare readonly hasOutdatedPeerUrl?: boolean;
 

@@ -4,7 +4,7 @@ export { MalformedValue } from '@quorate/protocol/internal';
 
 /** One problem in a configuration. */
 export type ConfigurationProblem = {
-  /** The location of the value, such as `--name` or `quorate.yaml, line 3, name`. Null for a conflict between options. */
+  /** The source of the value, such as `--name` or `quorate.yaml, line 3, name`. Null for a conflict between options. */
   readonly source: string | null;
   /** What is wrong and what to do about it, on one line, without a full stop. */
   readonly message: string;

@@ -10,7 +10,7 @@ export const initialMembersMax = 9;
 
 /**
  * The members of a new cluster, such as `n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380`. A file may have a map from
- * name to URL instead. Like in etcd, a name may have several URLs. Sorted by name, and then with the best URL first, so
+ * name to URL instead. As in etcd, a name may have several URLs. Sorted by name, and then with the best URL first, so
  * that every member gets the same list.
  */
 export const initialMemberList: ValueType<readonly InitialMember[]> = {

@@ -7,7 +7,10 @@ import type { ConfigurationProblem } from './configuration-error.ts';
 const tokens =
   /"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|(?<!\S)#.*|(\/[/*])(?<=(?:^|[\s,"{}[\]]|":(?: ?\w{1,32})?)..)(?<!\w: ..)/g;
 
-/** Finds the first `//` or `/*` comment in a JSON file. The YAML parser takes it for text, and often joins it with the next key. */
+/**
+ * Finds the first `//` or `/*` comment in a JSON file. The YAML parser reads such a comment as text, and often joins it
+ * with the next key.
+ */
 export function findJsonComment(path: string, content: string): readonly ConfigurationProblem[] {
   if (!/^(?:\s|#.*\r?\n)*[{/]/.test(content)) return [];
   const found = content.matchAll(tokens).find(([, start]) => start !== undefined);

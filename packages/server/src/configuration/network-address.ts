@@ -25,7 +25,7 @@ export type HostAddress = {
 export type SocketFile = { readonly isSecure: boolean; readonly path: string };
 
 /**
- * Parses a base URL such as `https://127.0.0.1:2379` or `unix:///run/quorate.sock`. Like in etcd, a path after `unix://`
+ * Parses a base URL such as `https://127.0.0.1:2379` or `unix:///run/quorate.sock`. As in etcd, a path after `unix://`
  * that does not begin with a slash is relative, and `unixs` is a Unix socket with TLS. Throws `MalformedValue` for
  * anything else, such as a URL without a port, with a path or with a user.
  */

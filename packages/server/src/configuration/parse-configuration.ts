@@ -174,7 +174,7 @@ function readOption(option: AnyOption, found: GivenValue, { problems, warnings }
     // A template whose variable was not set must not start a member without protection.
     problems.push({ source: found.source, message: 'is empty; give the path of the file, or leave it out' });
   }
-  // Like in etcd, an empty value means the derived default.
+  // As in etcd, an empty value means the derived default.
   if (found.written === null || (isEmpty(found) && 'derivedDefault' in option)) return undefined;
   const flag = findEtcdFlag(option.name);
   const warn = (difference: string): void =>

@@ -78,7 +78,9 @@ export type ServerConfiguration = Required<
   readonly plaintextUrls?: readonly string[];
   /** Default: derived at the start from the memory that the process may take. */
   readonly memoryBudgetBytes?: number;
-  /** The shortest silence after which followers replace a leader, in milliseconds. Default: all of `electionTimeout`. */
+  /**
+   * The shortest silence after which followers replace a leader, in milliseconds. Default: the full `electionTimeout`.
+   */
   readonly electionTimeoutMin?: number;
   /** A leader hands over to a healthy member with a higher priority. Default: 0. */
   readonly leaderPriority?: number;
@@ -88,7 +90,10 @@ export type ServerConfiguration = Required<
   readonly continuousBackup?: ContinuousBackup;
   /** Whether the member bootstraps an empty cluster even if the cluster's backup has data. Default: false. */
   readonly startEmpty?: boolean;
-  /** Whether the member bootstraps a cluster only after its backups have answered, however long that takes. Default false. */
+  /**
+   * Whether the member bootstraps a cluster only after its backup locations have responded, however long that takes.
+   * Default: false.
+   */
   readonly waitForBackup?: boolean;
   /** How passwords that are set at this member are hashed. Default: `scrypt`. */
   readonly passwordHash?: 'scrypt' | 'bcrypt';
@@ -103,11 +108,15 @@ export type ServerConfiguration = Required<
   /** Null: the URLs that the member listens on. */
   readonly advertiseClientUrls: readonly string[] | null;
   /**
-   * The DNS names for `discoverMembers`, or null if `initialCluster` has the members. Before the discovery,
-   * `initialCluster`, `members` and the ids are those of this member alone, and must not be used to bootstrap a cluster.
+   * The DNS names for `discoverMembers`, or null if `initialCluster` has the members. Before discovery,
+   * `initialCluster`, `members` and the ids are those of this member alone, and must not be used to bootstrap a
+   * cluster.
    */
   readonly discovery: { readonly domain: string; readonly suffix: string | null } | null;
-  /** The advertised peer URL, if `initialCluster` names another host for this member. `discoverMembers` compares both. */
+  /**
+   * The advertised peer URL, if `initialCluster` names another host for this member. `discoverMembers` compares the two
+   * hosts.
+   */
   readonly peerUrlAlias?: string;
   /**
    * Whether `initialClusterToken` was set explicitly. If so, the member joins no cluster with another token. Default:
