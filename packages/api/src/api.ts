@@ -35,16 +35,16 @@ const messageOverheadBytes = 512 * 1024;
 /** The time that running calls have to end when the member stops, in milliseconds. */
 const drainMs = 2_000;
 
-/** What clients may ask of one member. It knows no sockets and no files, and no time but that of its clock. */
+/** The client API of one member. It uses no sockets and no files, and takes the time only from its injected clock. */
 export class Api {
-  /** By path. */
+  /** The methods, by gRPC path. */
   readonly methods: ReadonlyMap<string, ApiMethod>;
   /** The routes of `/kv/`, which call the methods. */
   readonly plain: PlainRoutes;
   /** The largest message that a front should pass on, in bytes. */
   readonly messageMaxBytes: number;
   readonly gate: ReadyGate;
-  /** The bytes for requests that are under way and for answers that were not read. The API and all fronts take from it. */
+  /** The memory budget, in bytes, for requests in flight and unread responses. The API and all fronts share it. */
   readonly memory: FairPool;
   readonly #options: ApiOptions;
   readonly #pipeline: Pipeline;
@@ -84,15 +84,16 @@ export class Api {
     return this.#stopping.signal;
   }
 
-  /** Called once, when the member has applied everything that was committed when it started. Calls wait for that. */
+  /** Called once, when the member has applied everything that was committed when it started. Calls wait until then. */
   caughtUp(): void {
     this.#pipeline.access.caughtUp();
     this.gate.open();
   }
 
   /**
-   * Refuses new calls at once, and waits up to `drainMs` for the running ones. Without a leader it does not wait, because they
-   * could not succeed. Streams end last, so that watchers see the effects of those calls. Called once.
+   * Refuses new calls at once, and waits up to `drainMs` for the running calls. Without a leader it does not wait,
+   * because those calls could not succeed. Streams end last, so that watchers see the effects of the calls. Called
+   * once.
    */
   async drain(clock: Clock = this.#options.clock): Promise<void> {
     this.gate.stop();

@@ -5,8 +5,9 @@ import type { Member } from './member.ts';
 import { isStale } from './stale-messages.ts';
 
 /**
- * Makes an attempt that has no effect if its user is refused. This member may not have applied the latest permissions yet, so
- * after a refusal it catches up, and the second attempt decides. `Replica.propose` does the same for writes.
+ * Runs `attempt`, which must have no effect if access is denied. This member may not have applied the latest
+ * permissions yet, so after a denial it catches up and runs `attempt` again. The second result is final.
+ * `Replica.propose` does the same for writes.
  */
 export async function catchUpBeforeRefusal<Result>(
   member: Pick<Member, 'linearize'>,
@@ -27,8 +28,9 @@ export function isRefusal(error: unknown): boolean {
 }
 
 /**
- * Waits until the member has applied the latest changes of users, permissions and members. The alarm STALE refuses all reads,
- * but root must get in to clear it. Listing the alarms goes through the log, so it has the same effect then.
+ * Waits until the member has applied the latest changes of users, permissions and members. The STALE alarm refuses all
+ * reads, but root must be able to log in to clear it. During that alarm the member catches up by listing the alarms,
+ * which goes through the log.
  */
 export async function catchUpWithoutData(
   member: Pick<Member, 'linearize' | 'propose' | 'store'>,
@@ -44,10 +46,13 @@ export async function catchUpWithoutData(
   }
 }
 
-/** Long enough for most elections, and far shorter than the time limit of a call. */
+/** Long enough for most elections, and far shorter than the timeout of a call. */
 const leaderCheckMs = 500;
 
-/** Catches up, or resolves to false if the member has no leader, for a caller who can then go by the member's own state. */
+/**
+ * Catches up and resolves to true. Resolves to false if the member has no leader, so that the caller can fall back on
+ * the member's local state.
+ */
 export async function tryToCatchUp(
   member: Pick<Member, 'linearize' | 'propose' | 'store' | 'status' | 'clock'>,
   call: Call,

@@ -51,7 +51,7 @@ export const methodDescriptions: readonly MethodDescription<unknown, unknown>[] 
   ({ rpc }) => rpc,
 );
 
-/** The path of a method by the path in the JSON gateway. */
+/** Maps each route of the JSON gateway to its method's gRPC path. */
 export const gatewayRoutes: ReadonlyMap<string, string> = new Map(
   declarations.flatMap(({ rpc, routes }) => routes.map((route) => [route, rpc.path] as const)),
 );
@@ -62,7 +62,7 @@ export type AuditedCalls = 'changes' | 'all';
 const readPaths: ReadonlySet<string> = new Set(
   declarations.filter(({ effect }) => effect === 'reads').map(({ rpc }) => rpc.path),
 );
-/** How a call ends that its user may not make. */
+/** The statuses with which an unauthorized call can end. */
 const refusals: ReadonlySet<string> = new Set(['permission-denied', 'unauthenticated', 'invalid-argument']);
 
 export function isAudited({ method, status }: AuditEvent, calls: AuditedCalls): boolean {

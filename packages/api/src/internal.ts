@@ -1,4 +1,4 @@
-// What the server and the simulator need. It promises nothing to other programs.
+// Exports for the server and the simulator. They carry no stability promise for other programs.
 export { Api, type ApiOptions } from './api.ts';
 export { type AuditEvent, auditLine } from './audit/audit-event.ts';
 export { subjectOf } from './audit/audited-subject.ts';

@@ -1,8 +1,8 @@
 import { shortText, subjectOf } from './audited-subject.ts';
 
-/** What somebody has done or tried. */
+/** A call that has ended, successfully or not, as the audit log records it. */
 export type AuditEvent = {
-  /** Null if nobody is logged in. */
+  /** Null if the caller is not logged in. */
   readonly user: string | null;
   /** Undefined on a Unix socket. */
   readonly address: string | undefined;
@@ -14,10 +14,10 @@ export type AuditEvent = {
   readonly status: string;
 };
 
-/** Hears of every call when it has ended. */
+/** Receives an event for every call when the call has ended. */
 export type Auditor = { record(event: AuditEvent): void };
 
-/** One line of JSON. Long names, long keys and many ranges are cut, and the line says so. */
+/** Formats an event as a line of JSON. Long names, long keys and many ranges are truncated, and the line says so. */
 export function auditLine({ user, address, method, request, status }: AuditEvent, time: string): string {
   const line = {
     time,

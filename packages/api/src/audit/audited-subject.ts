@@ -3,17 +3,19 @@ import { printable } from '@quorate/protocol/printable';
 
 type Message = Readonly<Record<string, unknown>>;
 
-/** The fields of requests that name something. No others are copied, so that no value or password ever is. */
+/**
+ * The request fields that name something. Only these are copied, so that no value or password reaches the audit log.
+ */
 const namingFields = ['name', 'user', 'role', 'ID', 'memberID', 'targetID', 'to', 'peerURLs', 'revision'];
 
 const rangesMax = 16;
-/** The most messages and lists that are searched for ranges. */
+/** The maximum number of nested messages and lists that are searched for ranges. */
 const partsMax = 256;
 const textMaxLength = 256;
 
 /**
- * What a decoded request is about, for a line of JSON: the names of users, roles, leases and members, and the ranges of
- * keys. Long texts and many ranges are cut, and the result says so.
+ * Extracts what a decoded request is about, for the audit log: the names of users, roles, leases and members, and the
+ * key ranges. Long strings and many ranges are truncated, and the result says so.
  */
 export function subjectOf(request: unknown): Message {
   const subject: Record<string, unknown> = {};
@@ -28,7 +30,7 @@ export function subjectOf(request: unknown): Message {
   return subject;
 }
 
-/** Cuts untrusted input. */
+/** Truncates untrusted input. */
 export function shortText(text: string): string {
   if (text.length <= textMaxLength) return text;
   return `${text.slice(0, textMaxLength)}... (${text.length} characters)`;
@@ -44,7 +46,7 @@ function nameIn(value: unknown): string | number | readonly string[] | null {
 }
 
 /**
- * Finds the first ranges in a message and in the messages in it. A range has the field `key`, or, in requests for locks
+ * Finds the first ranges in a message and its nested messages. A range has the field `key`, or, in requests for locks
  * and elections, a `name` that is bytes.
  */
 function rangesIn(request: Message): { readonly ranges: readonly Message[]; readonly isComplete: boolean } {

@@ -168,8 +168,9 @@ function change<Request>(
 /**
  * Returns a token for a user with the right password. Only a salted digest of the password stays in memory.
  *
- * Without a leader the member's own users decide, so that operators can examine it. The token has their revision, so a member
- * that knows a newer password refuses it, and so does every write and linearizable read.
+ * Without a leader, the member checks the password against its local user table, so that operators can still examine
+ * the member. The token carries that table's revision. A member that knows a newer password therefore refuses the
+ * token, and so does every write and linearizable read.
  */
 async function logIn(
   member: Member,
@@ -214,13 +215,14 @@ async function logIn(
     const call = { deadlineMs: context.deadlineMs, signal: context.signal, author: thisMember };
     await execute(member, { $case: 'authChange', authChange: { change: tokenKey } }, call);
   }
-  // The revision is that of the password. If the user has got another one meanwhile, the token is of no use.
+  // The revision is the one at which the password was checked. If the password has changed since, the token is useless.
   return tokens.issue({ user: name, revision });
 }
 
 /**
- * The hash to store. An empty password leaves the user without one, so only a certificate identifies that user. etcd
- * would let every client log in with it (CVE-2020-15115). A hash in place of the password is bcrypt's text in base64, as in etcd.
+ * Returns the hash to store. An empty password leaves the user without a password, so only a certificate identifies
+ * that user. etcd would let every client log in with the empty password (CVE-2020-15115). A request may send a hash
+ * instead of the password: bcrypt's text in base64, as in etcd.
  */
 async function hashOf(
   { passwords }: Authentication,

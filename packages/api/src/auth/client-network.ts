@@ -1,6 +1,6 @@
 /**
- * What one client can choose its addresses from: an IPv4 address, or the first 64 bits of an IPv6 address. Clients on
- * Unix sockets are one network.
+ * Returns the block of addresses that one client can choose from: an IPv4 address, or the /64 prefix of an IPv6
+ * address. All clients on Unix sockets count as one network.
  */
 export function clientNetwork(address: string | undefined): string {
   if (address === undefined) return 'local';

@@ -9,9 +9,10 @@ type Users = Pick<Member['store']['auth'], 'users' | 'revision' | 'tokenKey'>;
 const knownCosts = new WeakMap<Users, { readonly revision: number; readonly costs: Uint8Array }>();
 
 /**
- * The cost of bcrypt that a login with this name takes if the name has no hash, or null for scrypt. The time of a check
- * depends on the hash, so unknown names get the costs that the users have, in the same shares. A name gets the same cost
- * at each attempt and on each member, as a real user does. The key of tokens keeps others from computing which.
+ * Returns the bcrypt cost of the decoy check for a name that has no hash, or null for scrypt. The duration of a check
+ * depends on the hash, so unknown names get the same distribution of costs as real users. A name gets the same cost at
+ * each attempt and on each member, as a real user does. The choice is keyed with the token key, so an attacker cannot
+ * compute it.
  */
 export function decoyCost(auth: Users, name: string): number | null {
   const costs = costsOf(auth);

@@ -1,19 +1,22 @@
 import { RecentEntries } from './recent-entries.ts';
 
 export type FailureLimitOptions = {
-  /** So many failures are free. */
+  /** The number of failures that are allowed before attempts must wait. */
   readonly free: number;
-  /** After them, there may be one in this time. */
+  /** After the free failures, one failure is allowed per interval. */
   readonly intervalMs: number;
 };
 
-/** Nobody waits longer than this, whatever others do. */
+/** The maximum wait, however many attempts have failed. */
 const waitMaxMs = 60_000;
 
-/** A new key costs a password check, of which a member makes some twenty a second. So no key is forgotten too early. */
+/**
+ * The maximum number of keys. Each new key costs a password check, and a member makes about twenty checks a second, so
+ * no key is evicted too early.
+ */
 const keysMax = 20_000;
 
-/** Limits how often something may fail, separately for each key. Failures are forgotten one by one. */
+/** Rate-limits failures, separately for each key. It is a leaky bucket: one failure is forgotten per interval. */
 export class FailureLimit {
   readonly #freeMs: number;
   readonly #intervalMs: number;
@@ -31,13 +34,13 @@ export class FailureLimit {
     return Math.max(0, forgottenMs - this.#freeMs - nowMs);
   }
 
-  /** Attempts that run at the same time may fail more often than is free. Then the wait is longer. */
+  /** Concurrent attempts may exceed the number of free failures. The wait is then longer. */
   addFailure(key: string, nowMs: number): void {
     const forgottenMs = Math.max(this.#forgottenMs.get(key) ?? nowMs, nowMs) + this.#intervalMs;
     this.#forgottenMs.set(key, Math.min(forgottenMs, nowMs + this.#freeMs + waitMaxMs));
   }
 
-  /** Takes back one failure. A key without failures takes no room. */
+  /** Takes back one failure. A key without failures is removed. */
   removeFailure(key: string, nowMs: number): void {
     const forgottenMs = (this.#forgottenMs.get(key) ?? nowMs) - this.#intervalMs;
     if (forgottenMs > nowMs) this.#forgottenMs.set(key, forgottenMs);

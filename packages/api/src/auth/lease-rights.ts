@@ -2,16 +2,16 @@ import type { Key, KeyRange, Rights, SlicedRead } from '@quorate/kv';
 import type { Call } from '@quorate/replica';
 import type { Member } from '../member.ts';
 
-/** How many leases and keys are looked at in one iteration. */
+/** The number of leases and keys that are examined between two yields. */
 const stepKeys = 1_000;
-/** No key is empty, so the first one is a zero byte. */
+/** Keys are never empty, so the smallest key is a zero byte. */
 const allKeys: KeyRange = { start: '\0', end: null };
 
 /** What a user may know of the leases. */
 export type VisibleLeases = {
   /** Whether the user may read every key that has a lease. Only then does etcd list leases. */
   readonly isAll: boolean;
-  /** All leases, or else those that the user can find anyway, by reading one of their keys. */
+  /** All leases if `isAll`. Otherwise the leases that the user can find anyway, by reading one of their keys. */
   readonly ids: readonly bigint[];
 };
 
@@ -48,10 +48,10 @@ export function* visibleLeases({ store }: Member, rights: Rights): SlicedRead<Vi
 
 /**
  * Returns the leases before the first one that the caller may not renew. A renewal keeps the keys of a lease alive, so
- * it needs the permission to write all of them, as in etcd.
+ * it needs the permission to write all of those keys, as in etcd.
  *
- * A renewal is no command, so the state machine cannot check it. This member catches up first: it would otherwise let
- * everybody renew a lease whose keys it has not applied yet.
+ * A renewal does not go through the log, so the state machine cannot check it. This member catches up first: it would
+ * otherwise let any user renew a lease whose keys it has not applied yet.
  */
 export async function renewableLeases(
   member: Member,
@@ -63,7 +63,7 @@ export async function renewableLeases(
   await member.linearize(call, () => []);
   const rights = store.auth.rightsOf(call.author);
   if (rights.mayWrite(allKeys)) return ids;
-  // Not `mayWriteKeysOf`: commands use what it remembers, which must not differ between members.
+  // Do not use `mayWriteKeysOf` here: commands use its cache, which must not differ between members.
   for (const id of new Set(ids)) {
     for (const key of store.lease(id)?.keys ?? []) {
       if (!rights.mayWrite(only(key))) return ids.slice(0, ids.indexOf(id));

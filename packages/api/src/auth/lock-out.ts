@@ -6,13 +6,13 @@ import { isCheckable } from './password-hash.ts';
 type Change = NonNullable<AuthChange['change']>;
 
 /**
- * Refuses a change after which no administrator could log in, at a member that knows users only by their passwords. The state
- * machine cannot decide that, because it depends on the member's options.
+ * Refuses a change after which no administrator could log in, at a member that accepts only password logins. The state
+ * machine cannot make this check, because the result depends on the member's options.
  */
 export function refuseLockOut({ store: { auth } }: Member, change: Change): void {
   const loser = auth.isEnabled ? losesAccess(change) : null;
   if (loser === null && change.$case !== 'enable') return;
-  // The state machine refuses that with etcd's errors, on which clients act.
+  // Without a user root that has the role root, the state machine refuses with etcd's errors, on which clients act.
   if (auth.users.get('root')?.roles.includes('root') !== true) return;
   for (const [name, { roles, passwordHash }] of auth.users) {
     if (name !== loser && roles.includes('root') && isCheckable(passwordHash)) return;
@@ -25,7 +25,10 @@ export function refuseLockOut({ store: { auth } }: Member, change: Change): void
   );
 }
 
-/** The user who loses the password or the role root. The state machine itself keeps the user root and its role. */
+/**
+ * Returns the user who loses the password or the role root by this change, or null. The state machine itself protects
+ * the user root and its role.
+ */
 function losesAccess(change: Change): string | null {
   if (change.$case === 'userChangePassword') {
     const { name, hashedPassword } = change.userChangePassword;

@@ -16,7 +16,7 @@ export type LoginAttempt = {
   readonly connection: Connection;
 };
 
-/** An attempt against the password that the user has now, as far as the member knows. */
+/** Creates an attempt against the user's current password hash, as far as this member knows it. */
 export function attemptAt(
   { store }: Pick<Member, 'store'>,
   { user, password }: Pick<LoginAttempt, 'user' | 'password'>,
@@ -26,29 +26,34 @@ export function attemptAt(
   return { user, password, hash: store.auth.users.get(user)?.passwordHash || null, connection };
 }
 
-/** `id` stands for the password of this user from this network. */
+/** `id` is a digest of the network, the user and the password. */
 type Keys = LoginKeys & { readonly id: string };
 
-/** A verdict holds for the hash that the password was checked against, so no change of users has to remove it. */
+/**
+ * The cached result of a password check. It holds only for the hash that the password was checked against, so a change
+ * of users need not invalidate it.
+ */
 type Verdict = { readonly hash: string | null };
 
-/** The most entries of each table of passwords. */
+/** The maximum number of entries in each password cache. */
 const passwordsMax = 20_000;
 
-/** The most users that are remembered for one connection. That of a proxy carries several. */
+/** The maximum number of users that are remembered for one connection. A proxy's connection carries several. */
 const connectionUsersMax = 64;
 
 /**
- * Decides on passwords for every way to log in. It remembers what checks have found, so a password that is sent again,
- * right or wrong, costs no check and is no guess. Two rules keep attackers from testing passwords against that memory:
+ * Verifies passwords for every way to log in. It caches the results of checks, so a password that is sent again, right
+ * or wrong, costs no check and does not count as a guess. Two rules keep attackers from testing passwords against the
+ * cache:
  *
- * 1. An attempt that must wait is refused before its password is looked up.
- * 2. A password that is looked up in vain counts as a guess, even if it is never checked.
+ * 1. An attempt that is rate-limited is refused before its password is looked up.
+ * 2. A cache miss counts as a guess, even if the password is never checked.
  *
- * By the first rule a guesser would stop all clients at its address. So the connections over which the user has logged in
- * have a limit of their own. They are not exempt, because a proxy may send anybody's requests over them.
+ * Under the first rule, an attacker could block all clients at the same address. So the connections over which the user
+ * has logged in have a separate limit. They are not exempt, because a proxy may send anybody's requests over them.
  *
- * Names and passwords are kept only as digests with a random salt. The salt decides nothing, so simulations are repeatable.
+ * Names and passwords are kept only as digests with a random salt. No decision depends on the salt, so simulations are
+ * repeatable.
  */
 export class LoginAttempts {
   readonly #limits: LoginLimits;
@@ -58,11 +63,11 @@ export class LoginAttempts {
   readonly #wrong = new RecentEntries<Verdict>(passwordsMax);
   /** Passwords that were counted as a guess and have no verdict, because their check is running or was refused. */
   readonly #unchecked = new RecentEntries<true>(passwordsMax);
-  /** The wrong passwords of users, from whichever network. */
+  /** The wrong passwords of each user, regardless of the network that they came from. */
   readonly #wrongAnywhere = new RecentEntries<true>(passwordsMax);
   /** The users who have logged in over a connection, each with its hash at that time. */
   readonly #loggedIn = new WeakMap<Connection, RecentEntries<string | null>>();
-  /** The groups in which `skipIfKnown` has missed a password that may not be counted yet. Each has a running call. */
+  /** The groups in which `skipIfKnown` had a cache miss that may not be counted yet. Each has a running call. */
   readonly #owing = new Set<string>();
 
   constructor(clock: Clock) {
@@ -70,8 +75,9 @@ export class LoginAttempts {
   }
 
   /**
-   * Whether the password is right. Calls `check` unless that is known, and rejects if it does. Rejects with an
-   * `AuthenticationError`, `too-many-attempts`, if the attempt must wait. The wait is never longer than a minute.
+   * Whether the password is right. Calls `check` unless the result is cached, and rejects if `check` rejects. Rejects
+   * with an `AuthenticationError`, `too-many-attempts`, if the attempt must wait. The wait is never longer than a
+   * minute.
    */
   async verify(attempt: LoginAttempt, check: () => Promise<boolean>): Promise<boolean> {
     const keys = this.#keysOf(attempt);
@@ -82,7 +88,8 @@ export class LoginAttempts {
     if (this.#right.get(keys.id)?.hash !== attempt.hash) {
       const isGuess = this.#countIfNew(keys);
       const isRight = await check().catch((error: unknown) => {
-        // There was nothing to find in the memory. If this counted, made-up names would displace the counts of real ones.
+        // The cache has no verdict for this origin, so the miss revealed nothing. If it counted, made-up names would
+        // evict the counts of real names.
         if (isGuess && !hasVerdicts) this.#uncount(keys);
         throw error;
       });
@@ -99,7 +106,7 @@ export class LoginAttempts {
 
   /**
    * For a protocol that sends the password with every request. Resolves to `known` if `logIn` has succeeded with this
-   * password before, and otherwise to the result of `logIn`, which must lead to `verify`.
+   * password before, and otherwise to the result of `logIn`, which must call `verify`.
    */
   async skipIfKnown<Result>(
     attempt: LoginAttempt,
@@ -115,7 +122,8 @@ export class LoginAttempts {
       this.#addLogin(keys, attempt);
       return known;
     }
-    // The login may be delayed or refused before `verify` counts the miss. Until it ends, the group has no shortcut.
+    // The login may be delayed or refused before `verify` counts the miss. Until the login ends, the group has no
+    // shortcut.
     const owes = mayLookUp && !this.#isCounted(id);
     if (owes) this.#owing.add(group);
     try {
@@ -131,7 +139,7 @@ export class LoginAttempts {
     }
   }
 
-  /** A password stays counted when the user gets another one, so that the change locks nobody out. */
+  /** A password stays counted when the user's password is changed, so that the change locks nobody out. */
   #isCounted(id: string): boolean {
     return this.#hasVerdict(id) || this.#unchecked.get(id) !== undefined;
   }
@@ -161,7 +169,10 @@ export class LoginAttempts {
     this.#wrong.set(keys.id, { hash });
   }
 
-  /** Only the first success makes up for guesses. Otherwise a client that logs in often would lift a guesser's limit. */
+  /**
+   * Only the first success resets the count of guesses. Otherwise a client that logs in often would lift an attacker's
+   * limit.
+   */
   #addRight(keys: Keys, { hash }: LoginAttempt): void {
     if (this.#right.get(keys.id)?.hash === hash) return;
     this.#right.set(keys.id, { hash, hasShortcut: false });

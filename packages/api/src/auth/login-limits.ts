@@ -6,13 +6,16 @@ import { RecentEntries } from './recent-entries.ts';
 export type LoginKeys = {
   readonly user: string;
   readonly network: string;
-  /** The user in the network. */
+  /** The pair of network and user. */
   readonly origin: string;
-  /** The origin's connections over which the user has logged in with the current password, or all its other connections. */
+  /**
+   * Splits an origin's connections in two: those over which the user has logged in with the current password, and the
+   * rest.
+   */
   readonly group: string;
 };
 
-/** The `group` of an attempt. `hasLoggedIn` is about its connection. */
+/** The `group` of an attempt. `hasLoggedIn` says whether the user has logged in over the attempt's connection. */
 export function groupOf(origin: string, hasLoggedIn: boolean): string {
   return hasLoggedIn ? `${origin} logged in` : origin;
 }
@@ -21,12 +24,13 @@ export function groupOf(origin: string, hasLoggedIn: boolean): string {
 const originsMax = 20_000;
 
 /**
- * Keeps attackers from guessing passwords, without locking out those who know them. After some guesses, the next
- * attempts have to wait: those for one user from one network, all from one network, and all for one user.
+ * Rate-limits password guesses, without locking out users who know their password. There are three limits, after which
+ * attempts have to wait: per user and network, per network, and per user.
  *
- * Only the first limit holds where the user has logged in before. So an attacker who guesses the password of `root` does
- * not keep the real one out, and one application with a wrong password does not stop the others on its host. In the
- * worst case, attackers guess from many networks, and a user who comes from a new network competes with them.
+ * Only the first limit applies on a network from which the user has logged in before. So an attacker who guesses at the
+ * password of `root` does not lock out the real `root`, and an application with a wrong password does not block other
+ * applications on its host. In the worst case, attackers guess from many networks, and a user who comes from a new
+ * network competes with them.
  */
 export class LoginLimits {
   readonly #clock: Clock;
@@ -35,7 +39,7 @@ export class LoginLimits {
   readonly #byUser = new FailureLimit({ free: 100, intervalMs: 1_000 });
   /** The origins of earlier logins. */
   readonly #familiar = new RecentEntries<true>(originsMax);
-  /** The origins of earlier wrong passwords. They are kept apart, so that they cannot displace the familiar ones. */
+  /** The origins of earlier wrong passwords. They have a separate cache, so that they cannot evict familiar origins. */
   readonly #failed = new RecentEntries<true>(originsMax);
 
   constructor(clock: Clock) {
@@ -74,8 +78,9 @@ export class LoginLimits {
   }
 
   /**
-   * Counts a guess that was wrong. The wider limits count only now, because many users may log in together from one network,
-   * and one user from many. `isNewForUser` is false if the same password has failed from another network.
+   * Counts a guess that was wrong. The limits per network and per user count it only now, because many users may log in
+   * together from one network, and one user from many networks. `isNewForUser` is false if the same password has failed
+   * from another network.
    */
   addFailure(keys: LoginKeys, isNewForUser: boolean): void {
     if (this.isFamiliar(keys)) return;
@@ -85,7 +90,7 @@ export class LoginLimits {
     if (isNewForUser) this.#byUser.addFailure(keys.user, nowMs);
   }
 
-  /** Called when a check has found a password right. It makes up for the guesses of its origin. */
+  /** Called when a check has found a password right. Resets the count of guesses for the origin. */
   addSuccess({ origin }: LoginKeys): void {
     this.#byGroup.forget(groupOf(origin, false));
     this.#byGroup.forget(groupOf(origin, true));

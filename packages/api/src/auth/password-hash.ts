@@ -8,8 +8,8 @@ import { AuthenticationError } from '../errors/authentication-error.ts';
 import type { Bcrypt } from './bcrypt.ts';
 
 /**
- * The default cost of a hash: the binary logarithm of scrypt's N. A check takes about a tenth of a second of one
- * processor, and 32 MiB of memory. Hashes say their cost, so that a later version can raise it.
+ * The default cost of a hash: the binary logarithm of scrypt's N. A check takes about a tenth of a second of CPU time,
+ * and 32 MiB of memory. Each hash records its cost, so that a later version can raise the default.
  */
 const defaultCost = 15;
 const blockSize = 8;
@@ -25,13 +25,13 @@ const bcryptPrefix = '$2a$';
 /** In a bcrypt hash, the salt ends here. */
 const bcryptSaltEnd = 29;
 
-/** Node runs scrypt in the same few threads that write files. Most of them stay free for the disk. */
+/** Node runs scrypt in the small thread pool that also writes files. This limit keeps threads free for the disk. */
 const runningMax = 2;
 
-/** At the default costs, the last in the queue waits for about three seconds, which is less than clients have patience. */
+/** At the default costs, the last check in the queue waits about three seconds, which is within clients' timeouts. */
 const waitingMax = 64;
 
-/** What a login is checked by. */
+/** The input of a password check. */
 export type Credentials = {
   readonly user: string;
   readonly password: string;
@@ -39,7 +39,7 @@ export type Credentials = {
   readonly hash: string | null;
   /** Without a hash, the check takes as long as bcrypt with this cost. Default: as long as scrypt. */
   readonly decoyCost?: number | null;
-  /** When the client gives up, by the clock of the options. Default: never. */
+  /** The client's deadline, by `PasswordHashesOptions.clock`. Default: none. */
   readonly deadlineMs?: number;
 };
 
@@ -48,9 +48,9 @@ export type PasswordHashesOptions = {
   readonly cost?: number;
   /** Only a test whose users have no bcrypt hashes may leave it out. */
   readonly bcrypt?: Bcrypt;
-  /** With a cost, new hashes are made by bcrypt. Default: by scrypt. */
+  /** If set, new hashes use bcrypt with this cost. Default: they use scrypt. */
   readonly bcryptCost?: number | null;
-  /** Without one, checks are refused only for their number, and not for the time that they would wait. */
+  /** Without a clock, checks are refused only when the queue is full, and not for their expected wait. */
   readonly clock?: Pick<Clock, 'monotonicMs'>;
 };
 
@@ -60,9 +60,9 @@ export function isCheckable(hash: string): boolean {
 }
 
 /**
- * Hashes passwords with scrypt or bcrypt, outside of the event loop. A hash is a text in the usual form,
- * `$scrypt$ln=15,r=8,p=1$SALT$HASH` or `$2a$10$SALTHASH`. Both are always checked.
- * Rejects with an `AuthenticationError`, `too-many-passwords`, if too many wait, or a check would wait for too long.
+ * Hashes passwords with scrypt or bcrypt, outside of the event loop. A hash is a string in the usual form,
+ * `$scrypt$ln=15,r=8,p=1$SALT$HASH` or `$2a$10$SALTHASH`. Both forms can always be verified. Rejects with an
+ * `AuthenticationError`, `too-many-passwords`, if the queue is full or a check would wait for too long.
  */
 export class PasswordHashes {
   readonly #cost: number;
@@ -84,8 +84,8 @@ export class PasswordHashes {
   }
 
   /**
-   * Hashes any password: scripts that create users for etcd may use short ones, and `LoginAttempts` keeps
-   * attackers from trying many. Rejects with `password-unfit` if bcrypt is chosen and cannot take it whole.
+   * Hashes a password of any strength: scripts that create users for etcd may use short passwords, and `LoginAttempts`
+   * limits guessing. Rejects with `password-unfit` if bcrypt is chosen and cannot hash the whole password.
    */
   async hash(password: string): Promise<string> {
     if (this.#bcryptCost !== null) return this.#hashByBcrypt(password, this.#bcryptCost);
@@ -95,8 +95,9 @@ export class PasswordHashes {
   }
 
   /**
-   * Whether the password is right. It takes the same time for a user who does not exist, so that nobody finds out names.
-   * Equal checks at the same time are one, because the clients of an application often start together.
+   * Whether the password is right. The check takes the same time for a user who does not exist, which prevents user
+   * enumeration. Identical concurrent checks are deduplicated, because the clients of an application often start
+   * together.
    */
   verify(credentials: Credentials): Promise<boolean> {
     const key = JSON.stringify([credentials.user, credentials.password, credentials.hash]);
@@ -128,12 +129,13 @@ export class PasswordHashes {
 
   /** As in Go, only the first 72 bytes count, and the letter in the prefix does not. */
   async #matchesBcrypt(whole: string, encoded: string): Promise<boolean> {
-    // A character has at least one byte. One more keeps a surrogate pair together.
+    // A character has at least one byte. Keep one more character, so that a surrogate pair at the limit stays whole.
     const password = whole.slice(0, bcryptPasswordMaxBytes + 1);
     const salt = bcryptPrefix + encoded.slice(bcryptPrefix.length, bcryptSaltEnd);
     const hash = await this.#runBcrypt(password, salt);
     const digestOf = (text: string): Buffer => Buffer.from(text.slice(bcryptSaltEnd));
-    // etcd hashes an empty password too, and then lets everybody in (CVE-2020-15115). Zero bytes give the same hash.
+    // etcd hashes an empty password too, and then lets everybody in (CVE-2020-15115). A password of only NUL bytes has
+    // the same hash as the empty password.
     const isEmpty = Buffer.from(password)
       .subarray(0, bcryptPasswordMaxBytes)
       .every((byte) => byte === 0);
@@ -158,7 +160,10 @@ export class PasswordHashes {
     return this.#inTurn(async () => bcrypt.hash({ password, salt }));
   }
 
-  /** Waits for its turn, and hands it on. Threads end when no work is left, and the passwords in their memory with them. */
+  /**
+   * Runs `work` when one of the `runningMax` slots is free. When no work is left, the bcrypt threads end, which also
+   * removes the passwords in their memory.
+   */
   async #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
     if (this.#waiting.length >= waitingMax) throw tooManyPasswords();
     const ticket = this.#load?.enter();
@@ -199,7 +204,7 @@ function encode({ cost, salt, hash }: Hash): string {
   return `$scrypt$ln=${cost},r=${blockSize},p=1$${saltText}$${hashText}`;
 }
 
-/** Null if it is no hash of scrypt. */
+/** Returns null if `encoded` is not an scrypt hash. */
 function decode(encoded: string): Hash | null {
   const [, cost, salt = '', hash = ''] = scryptHash.exec(encoded) ?? [];
   if (cost === undefined) return null;

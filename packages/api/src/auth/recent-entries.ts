@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
 /**
- * A map with a limit. When it is full it forgets those entries that were not used for the longest time, half of them at
- * once, so that every call takes the same short time.
+ * A bounded map with approximate LRU eviction. When it is full, it evicts the least recently used half at once, so that
+ * every call takes constant time.
  */
 export class RecentEntries<Value> {
   readonly #halfMax: number;

@@ -7,7 +7,7 @@ import { knownTokensMax, type TokenClaims, tokenMaxLength, type Tokens } from '.
 
 /** The key that all members share. */
 export interface TokenKeys {
-  /** At least 32 random bytes. Null until the cluster has a key. A new key ends all tokens. */
+  /** At least 32 random bytes. Null until the cluster has a key. A new key invalidates all tokens. */
   current(): Uint8Array | null;
 }
 
@@ -30,24 +30,24 @@ const signatureBytes = 32;
 /** A key needs as many bytes as the signature. */
 const keyMinBytes = 32;
 
-/** The clocks of two members may differ by this much, or by the life of a token if that is shorter. */
+/** The tolerated clock skew between members. A token's TTL is used instead if it is shorter. */
 const clockDifferenceMaxMs = 30_000;
 
 /**
- * etcd's simple tokens. A token is signed with a key that all members have, so that each recognizes what another one
- * issued, and a login writes nothing to the log:
+ * etcd's simple tokens. A token is signed with a key that all members share, so every member accepts the tokens of
+ * every other member, and a login writes nothing to the log. The token is these bytes in base64url:
  *
  *     format (1) | issued at (6) | revision (8) | random (8) | user (UTF-8) | signature (32)
  *
- * all in base64url. A token is valid for its life after it was issued, by the wall clock, and for the same time after
- * each use at this member, as in etcd. A client that goes to another member with an old token has to log in again.
+ * A token is valid for `ttlMs` after it was issued, by the wall clock, and for `ttlMs` after each use at this member,
+ * as in etcd. A client that goes to another member with an old token has to log in again.
  */
 export class SimpleTokens implements Tokens {
   readonly #keys: TokenKeys;
   readonly #ttlMs: number;
   readonly #clock: Clock;
   readonly #known = new RecentEntries<{ readonly claims: TokenClaims; usedMs: number }>(knownTokensMax);
-  /** Signs while the cluster has no key, because it cannot get one without a majority. */
+  /** Signs tokens while the cluster has no shared key. The cluster cannot create that key without a majority. */
   readonly #ownKey = randomBytes(keyMinBytes);
   /** The key that signed the known tokens. */
   #knownKey: Uint8Array = new Uint8Array();
@@ -86,7 +86,7 @@ export class SimpleTokens implements Tokens {
     return claims;
   }
 
-  /** Forgets all tokens when the key has changed. */
+  /** Returns the current signing key, and forgets all known tokens if the key has changed. */
   #key(): Uint8Array {
     const key = this.#keys.current() ?? this.#ownKey;
     if (Buffer.compare(key, this.#knownKey) === 0) return key;

@@ -6,7 +6,7 @@ import type { MemberParts } from '../method.ts';
 import type { Pipeline } from '../pipeline/pipeline.ts';
 import type { SlowRequests } from '../slow/slow-requests.ts';
 
-/** What the methods need whose messages carry many requests. */
+/** The dependencies of the methods whose messages carry many requests. */
 export type BatchParts = MemberParts & {
   readonly pipeline: Pipeline;
   /** See `Api.memory`. */
@@ -16,7 +16,10 @@ export type BatchParts = MemberParts & {
   readonly slowRequests?: SlowRequests | undefined;
 };
 
-/** The most requests in a message, and the most puts in all of its PUT_MANY. Its GET_MANY answer as many keys together. */
+/**
+ * The maximum number of requests in a message. It also limits the total puts in a message's PUT_MANY operations, and
+ * the total keys that its GET_MANY operations answer.
+ */
 export const operationsMax = 4096;
 
 /** Throws `invalid-argument` if a message has too many requests. */

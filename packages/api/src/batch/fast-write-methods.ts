@@ -19,7 +19,7 @@ import { bidiStream, unary, type Method } from '../method.ts';
 import { readsData, user } from '../rules.ts';
 import { type BatchParts, checkCount } from './batch-parts.ts';
 
-/** The most messages of one stream whose writes are being made durable. */
+/** The maximum number of messages per stream whose writes are being made durable at the same time. */
 const messagesMax = 64;
 
 const { methods } = fastWritesService;
@@ -55,8 +55,9 @@ function describe(member: Member): DescribeFastWritesResponse {
 }
 
 /**
- * Each member audits the writes that it has recorded. Only the leader counts them, so that the sum over all members has each
- * once. The client sends the others to the leader as operations, which count then.
+ * Records a message's writes on this member. Each member audits the writes that it has recorded. Only the leader counts
+ * them in the metrics, so that the sum over all members has each write once. The client sends unrecorded writes to the
+ * leader as operations, and they are counted then.
  */
 async function record(
   { member, pipeline, slowRequests }: BatchParts,
@@ -77,7 +78,7 @@ async function record(
     request.voters.map(toMemberId),
     writes,
   );
-  // Every member times the message, because the client waits for the disks of all.
+  // Every member times the message, because the client waits for every member's disk.
   slowRequests?.end(methods.record.path, 'ok', { startedMs, stages }, member.clock.monotonicMs());
   if (leads || pipeline.isAudited) {
     const untimed = { startedMs, stages: undefined };
@@ -97,7 +98,7 @@ async function record(
   return { term, leads, acknowledged: [...acknowledged], member: member.status().memberId, mayHaveOthers };
 }
 
-/** Returns null for a write that makes no sense. The leader tells the client why. */
+/** Returns null for a malformed write. The leader tells the client the reason. */
 function toDurableWrite(
   request: RecordRequest,
   write: FastWrite,

@@ -9,9 +9,9 @@ import { headerAt, type Member } from '../member.ts';
 import type { BatchParts } from './batch-parts.ts';
 import type { SharedWork } from './shared-work.ts';
 
-/** Other results of the stream wait behind a response. */
+/** Limits a response, because the stream's other results wait behind it. */
 const responseMaxBytes = 1024 * 1024;
-/** The most bytes of a response's header, and of an entry without its key and its value. */
+/** An upper bound for the size of a response's header, and of an entry without its key and its value. */
 const overheadBytes = 64;
 const missing = KeyValue.create();
 
@@ -28,8 +28,8 @@ export class IndependentGets {
   }
 
   /**
-   * Passes the steps of the pipeline once for all reads. Those that it answers count as so many calls, and the client retries the
-   * others. Returns the encoded response, which has at most `maxBytes` unless it is empty.
+   * Runs the pipeline's steps once for all reads. Each answered read counts as one call, and the client retries the
+   * unanswered reads. Returns the encoded response, which has at most `maxBytes` unless it is empty.
    */
   async execute(shared: SharedWork, context: CallContext, maxBytes: number): Promise<Uint8Array> {
     const { member, pipeline, answers } = this.#parts;
@@ -77,7 +77,8 @@ function readFirst(
       kvs.push(entry);
     }
   } catch (error) {
-    // The read of that key alone tells the client the reason, after this member has caught up with the permissions.
+    // The client retries that key alone, and learns the reason then, after this member has caught up with the
+    // permissions.
     if (!(error instanceof StoreError)) throw error;
   }
   return { kvs, bytes };

@@ -1,4 +1,4 @@
-// The operation PUT_MANY: puts that share a request and an entry of the log, and are each executed by itself.
+// The operation PUT_MANY: puts that share a request and a log entry, but succeed or fail independently.
 import type { PutOutcome } from '@quorate/kv';
 import { type PutFailure, type PutManyRequest, PutManyResponse } from '@quorate/protocol';
 import type { CallContext } from '../calls/call-context.ts';
@@ -10,7 +10,10 @@ import { put } from '../kv/kv-methods.ts';
 import { headerAt } from '../member.ts';
 import { type BatchParts, operationsMax, toOperationFailure } from './batch-parts.ts';
 
-/** Throws `invalid-argument` if there are more than `putsMax` puts, the lists do not match, or a sequence number makes no sense. */
+/**
+ * Throws `invalid-argument` if there are more than `putsMax` puts, the lists do not match, or a sequence number is
+ * invalid.
+ */
 export function checkPuts(request: PutManyRequest, putsMax: number): void {
   const { keys, values, sequences, nonces, predecessors } = request;
   if (keys.length > putsMax) {
@@ -29,7 +32,7 @@ export function checkPuts(request: PutManyRequest, putsMax: number): void {
   stampOf(request, { sequence: sequences.reduce((first, each) => Math.min(first, each)), nonce: 0 });
 }
 
-/** Passes the steps of the pipeline once for all puts, which count as so many calls. Returns the encoded response. */
+/** Runs the pipeline's steps once for all puts, and counts each put as one call. Returns the encoded response. */
 export async function executePuts(
   { member, pipeline }: BatchParts,
   request: PutManyRequest,
@@ -43,7 +46,7 @@ export async function executePuts(
   } catch (error) {
     const failure = pipeline.translate(put, error);
     pipeline.count(put, failure.status, context, keys.length);
-    // Without an effect they have one line, like a transaction, because not each of the keys is the reason.
+    // Puts that had no effect share one audit line, like a transaction, because not every key caused the failure.
     const puts = pipeline.isAudited ? keys.map((key) => ({ key })) : [];
     for (const each of failure.outcome === 'unknown' ? puts : [puts])
       pipeline.audit(put, context, each, failure.status);

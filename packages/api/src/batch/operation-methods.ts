@@ -16,24 +16,25 @@ import { ResultQueue } from './result-queue.ts';
 import { RunningWork } from './running-work.ts';
 
 /**
- * One stream executes 64 large messages at a time, or 2,048 small ones. Further ones are not read, and the member cannot
- * see how long they have waited. So the limit is above what a client has under way, and overload is refused behind it.
+ * One stream executes 64 large messages at a time, or 2,048 small ones. Further messages are not read, so the member
+ * cannot see how long they have waited. The limit is therefore above what a client has in flight, and load is shed at a
+ * later stage.
  */
 const runningMax = 2048;
 const largeWeight = runningMax / 64;
-/** A message weighs 1, and 1 more for so many operations or bytes. */
+/** A message has weight 1, plus 1 for each `operationsPerWeight` operations or `bytesPerWeight` bytes. */
 const operationsPerWeight = 128;
 const bytesPerWeight = 16 * 1024;
 
 const { methods } = operationsService;
 
-/** Quorate's own Operations service. Its operations are single calls in etcd, where each needs a valid token. */
+/** Quorate's own Operations service. In etcd each operation would be a separate call, so each needs a valid token. */
 export const operationMethods: readonly Method<BatchParts>[] = [
   bidiStream({
     rpc: methods.execute,
     ...readsData,
     access: { ...user, endsWithToken: true },
-    // Its operations are admitted one by one.
+    // The stream's operations are admitted one by one.
     learner: 'serves',
     pool: 'streams',
     routes: [],
@@ -53,7 +54,7 @@ async function* executeAll(
     let responseMaxBytes = 0;
     for await (const { operations, ...message } of requests) {
       checkCount(operations, 'operations');
-      // A limit holds for the later messages too.
+      // A response limit also applies to the later messages of the stream.
       responseMaxBytes = message.responseMaxBytes ||= responseMaxBytes;
       await running.start(weightOf(operations), () =>
         new OperationExecutor(parts, context, results, message).execute(operations),

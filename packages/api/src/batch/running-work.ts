@@ -1,6 +1,6 @@
 import { Wakeup } from '../calls/wakeup.ts';
 
-/** Work that runs at the same time, up to a limit of its weight. */
+/** Runs tasks concurrently, up to a limit on their total weight. */
 export class RunningWork {
   readonly #max: number;
   readonly #ended = new Wakeup();
@@ -10,7 +10,9 @@ export class RunningWork {
     this.#max = max;
   }
 
-  /** Starts work that does not reject, and whose weight is a positive integer. Resolves when there is room for more. */
+  /**
+   * Starts `work`, which must not reject. `weight` is a positive integer. Resolves when there is room for more work.
+   */
   async start(weight: number, work: () => Promise<unknown>): Promise<void> {
     this.#weight += weight;
     void work().then(() => {

@@ -9,23 +9,29 @@ import { keysOf } from '../kv/kv-reads.ts';
 import type { Member } from '../member.ts';
 import { shareStages } from '../slow/share-stages.ts';
 
-/** The most bytes of requests in one entry of the log. One request may be larger. */
+/** The maximum bytes of requests in one log entry. A single request may be larger. */
 const entryMaxBytes = 1024 * 1024;
-/** The most bytes that a command adds to its writes, and that each write adds to its key, its value and the name of its user. */
+/**
+ * An upper bound for the bytes that a command adds to its writes, and for the bytes that each write adds to its key,
+ * its value and its user's name.
+ */
 const overheadBytes = 100;
 
 type LightWrite = Extract<CommandBody, { readonly $case: 'put' | 'deleteRange' | 'txn' }>;
 type Waiting = PromiseWithResolvers<CommandResponse> & { readonly call: Call; readonly body: LightWrite };
 
-/** What the operations of one message share: their light writes an entry of the log, and their reads one read index. */
+/**
+ * The work that the operations of one message share: one log entry for their light writes (see `isLight`), and one read
+ * index for their reads.
+ */
 export class SharedWork implements Batch {
-  /** What the linearizable reads are for. Must be complete before the first of them begins. */
+  /** The ranges that the linearizable reads cover. Must be complete before the first read begins. */
   reads: RangeRequest[] | 'everything' = [];
   readonly #member: Member;
   readonly #entryMaxBytes: number;
   #writes: Waiting[] = [];
   #bytes = 0;
-  /** Whether the writes that wait have consecutive sequence numbers, and the number that would follow. */
+  /** Whether the buffered writes have consecutive sequence numbers, and the number that would follow. */
   #isConsecutive = true;
   #nextSequence = 0;
   #linearized: Promise<void> | null = null;
@@ -36,7 +42,7 @@ export class SharedWork implements Batch {
     this.#entryMaxBytes = Math.min(entryMaxBytes, requestMaxBytes - overheadBytes);
   }
 
-  /** A light write waits for `flush`. */
+  /** A light write is buffered until `flush`. */
   propose(body: CommandBody, call: Call): Promise<CommandResponse> {
     if (!isLight(body)) return this.#member.propose(body, call);
     if (!this.#mayShare(body, call)) {
@@ -63,7 +69,7 @@ export class SharedWork implements Batch {
     ));
   }
 
-  /** Proposes the writes that wait. */
+  /** Proposes the buffered writes. */
   flush(): void {
     const waiting = this.#writes;
     this.#writes = [];
@@ -78,8 +84,8 @@ export class SharedWork implements Batch {
   }
 
   /**
-   * An entry waits for the predecessors of all its writes. A write that is missing between them may be such a predecessor,
-   * and itself wait for the entry.
+   * Whether adding this write to the entry could deadlock. An entry waits for the predecessors of all its writes. If
+   * their sequence numbers have a gap, the missing write may be such a predecessor, and itself wait for the entry.
    */
   #mayWaitInCircle({ session }: Call): boolean {
     if (session?.predecessors === undefined) return false;
@@ -109,8 +115,9 @@ export class SharedWork implements Batch {
   }
 
   /**
-   * Throws if a write is not valid. One that its user may not make goes alone, so that the member catches up before it
-   * refuses. So does a write during the alarm NOSPACE, which waits if a compaction may end the alarm.
+   * Whether the write may share an entry. Throws if the write is invalid. A write that its user is not permitted to
+   * make is proposed alone, so that the member catches up before it refuses the write. A write during the NOSPACE alarm
+   * is also proposed alone, because it waits if a compaction may end the alarm.
    */
   #mayShare(body: LightWrite, { author }: Call): boolean {
     if (!this.#member.clusterVersion.allows('writeBatch')) return false;
@@ -133,7 +140,7 @@ function isLight(body: CommandBody): body is LightWrite {
   return body.$case === 'deleteRange' && body.deleteRange.rangeEnd.length === 0 && !body.deleteRange.prevKv;
 }
 
-/** The most bytes of the numbers in an increment, and of the transaction around it. */
+/** An upper bound for the bytes of the numbers in an increment, and of the transaction around it. */
 const incrementBytes = 80;
 
 function contentBytesOf(body: LightWrite): number {

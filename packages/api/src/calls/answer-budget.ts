@@ -2,13 +2,14 @@ import type { Clock } from '@quorate/replica';
 import { LoadShedder } from '@quorate/replica/internal';
 import { replicaFailure } from '../errors/error-table.ts';
 
-/** After answers with so many bytes, the next ones wait for another iteration of the event loop. */
+/** After this many bytes of responses, further responses wait for the next iteration of the event loop. */
 const iterationMaxBytes = 4 * 1024 * 1024;
 
 /**
- * Limits the answers that are made in one iteration. One read index wakes thousands of reads, and one write thousands of watch
- * streams. Each makes its own copy of a large value, and all copies would exist before a front has sent or refused the first.
- * Each call and each stream waits for its answer, so their pools limit the queue.
+ * Limits the bytes of the responses that are built in one iteration of the event loop. One read index can wake
+ * thousands of reads, and one write thousands of watch streams. Each makes its own copy of a large value, and without a
+ * limit all copies would exist before a front has sent or refused the first. Each call and each stream waits for its
+ * response, so their pools bound the queue.
  */
 export class AnswerBudget {
   readonly #clock: Clock;
@@ -22,8 +23,8 @@ export class AnswerBudget {
   }
 
   /**
-   * Calls `make` at once if this iteration has room, and otherwise after those that wait already. Throws `overloaded` if these take
-   * too long for the deadline.
+   * Calls `make` at once if this iteration has budget left, and otherwise queues it. Throws `overloaded` if the wait in
+   * the queue would miss the deadline.
    */
   run<Answer>(
     make: () => Answer,

@@ -16,13 +16,15 @@ export type IncomingCall = {
   readonly connection: Connection;
   /** The user who has logged in for the whole connection, in a protocol where clients can do so. */
   readonly login?: Author | undefined;
-  /** Whether the front takes a watch as the pieces of gRPC's stream of bytes. Otherwise it gets whole messages. */
+  /**
+   * Whether the front accepts a watch's responses as chunks of gRPC's byte stream. Otherwise it gets whole messages.
+   */
   readonly sendsParts?: boolean;
   /** Returns a metadata value. `name` is in lower case. */
   metadata(name: string): string | null;
 };
 
-/** Time limits of calls, in milliseconds. */
+/** The timeouts of calls, in milliseconds. */
 export type CallTimes = {
   /** The longest timeout, and the default when the client sends none. */
   readonly timeoutMaxMs: number;
@@ -37,14 +39,14 @@ export type CallTimes = {
 const answerTravelMs = 50;
 
 /**
- * As in etcd, a call has five seconds, and two election timeouts for a change of leaders. The replica checks deadlines once a
- * tick.
+ * As in etcd, a call gets five seconds, plus two election timeouts for a change of leader. The reserve for the response
+ * includes one tick, because the replica checks deadlines once per tick.
  */
 export function callTimes(tickMs: number, electionTimeoutMs: number): CallTimes {
   return { timeoutMaxMs: 5_000 + 2 * electionTimeoutMs, answerReserveMs: tickMs + answerTravelMs };
 }
 
-/** The work that the operations of one message share. A handler asks it instead of the member. */
+/** The work that the operations of one message share. A handler calls these methods instead of the member's. */
 export type Batch = Pick<Replica, 'propose' | 'linearize'>;
 
 /** A call whose front decides when its write is proposed. */
@@ -65,9 +67,9 @@ export class CallContext implements Call {
   session: SessionStamp | undefined;
   /** Undefined unless the call is an operation of a stream, or a write that may be pipelined. */
   batch: Batch | undefined;
-  /** The user who calls. Known before the handler runs, and undefined if nobody has to log in. */
+  /** The calling user. Set before the handler runs. Undefined if no login is required. */
   author: Author | undefined = undefined;
-  /** Where the call waits. Undefined if it is not timed. */
+  /** Records the stages in which the call waits. Undefined if the call is not timed. */
   stages: CallStages | undefined = undefined;
   readonly #incoming: IncomingCall;
 
@@ -87,7 +89,7 @@ export class CallContext implements Call {
     return this.#incoming.signal;
   }
 
-  /** The replica shares its time fairly among callers. Each connection is one. */
+  /** The replica shares its time fairly among callers. Each connection counts as one caller. */
   get caller(): object {
     return this.#incoming.connection;
   }
@@ -100,12 +102,12 @@ export class CallContext implements Call {
     return this.#incoming.login;
   }
 
-  /** After a wait for the member to get ready: gives the replica its usual time, within the client's deadline. */
+  /** Restarts the timeout after a wait, such as for the member to get ready. The client's deadline still applies. */
   resume(nowMs: number): void {
     this.deadlineMs = Math.min(this.clientDeadlineMs, nowMs + this.timeoutMaxMs);
   }
 
-  /** A read with the client's own deadline, for work that delays no other client. */
+  /** Returns a `Call` with the client's own deadline, for a read that delays no other client. */
   untilClientDeadline(): Call {
     return new PatientCall(this);
   }
@@ -115,7 +117,7 @@ export class CallContext implements Call {
   }
 }
 
-/** A call that has as much time as its client gives it. */
+/** A call that is limited only by the client's deadline, and not by the member's maximum timeout. */
 class PatientCall implements Call {
   readonly deadlineMs: number;
   readonly author: Author | undefined;
@@ -143,7 +145,7 @@ export function requiresLeader(caller: Pick<IncomingCall, 'metadata'>): boolean 
   return caller.metadata('hasleader') === 'true';
 }
 
-/** The client's timeout without the time that the answer needs to reach it. */
+/** The client's timeout, minus the time that the response needs to reach the client. */
 function reducedMs(clientTimeoutMs: number, { answerReserveMs }: CallTimes): number {
   return clientTimeoutMs - Math.min(answerReserveMs, clientTimeoutMs / 4);
 }

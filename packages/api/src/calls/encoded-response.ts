@@ -14,15 +14,15 @@ export class EncodedResponse {
     this.#fields = fields;
   }
 
-  /** The encoded response in parts, which may be shared with other responses. Do not change them. */
+  /** The encoded response in parts. Do not modify the parts, because other responses may share them. */
   parts(): Uint8Array[] {
     const header = ResponseHeader.encode(this.header, new BinaryWriter().uint32(headerTag).fork()).join();
     return [header.finish(), ...this.#fields];
   }
 
-  /** The encoded response in memory of its own. */
+  /** Copies the encoded response into a buffer of its own. */
   join(): Uint8Array {
-    // No Buffer, because an embedded client passes views of it on as keys and values.
+    // Not a Buffer, because an embedded client hands views of these bytes to the application as keys and values.
     return new Uint8Array(joinParts(this.parts()).buffer);
   }
 }

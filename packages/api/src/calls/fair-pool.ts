@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-/** A client's connection. All its calls have the same object. */
+/** A client's connection. All calls on a connection share one object. */
 export type Connection = { readonly remoteAddress?: string | undefined };
 
 export type FairPoolOptions = {
@@ -8,7 +8,7 @@ export type FairPoolOptions = {
   readonly size: number;
   /** A connection may hold 1/`connectionParts` of what is left for its address. */
   readonly connectionParts: number;
-  /** Called when a client is refused although the pool has room, with what its address holds. */
+  /** Called when a client is refused although the pool has room. `held` is the amount that its address holds. */
   readonly onShareUsed?: (address: string, held: number, size: number) => void;
 };
 
@@ -16,16 +16,16 @@ export type FairPoolOptions = {
 type Share = { readonly address: string; amount: number };
 
 /**
- * A limited resource that clients share, such as the number of running calls. A client that takes much is refused
- * before others are (decision 0017): an address may hold as much as is free, and a connection a part of what is left
- * for its address.
+ * A limited resource that clients share, such as the number of running calls. A client that holds a large amount is
+ * refused before other clients are (decision 0017). An address may hold as much as remains free, and a connection may
+ * hold a fraction of what is left for its address.
  */
 export class FairPool {
   readonly size: number;
   readonly #connectionParts: number;
   readonly #onShareUsed: FairPoolOptions['onShareUsed'];
   #taken = 0;
-  /** A connection keeps its share when it holds nothing: it will soon hold something again. */
+  /** A connection keeps its entry when it holds nothing, because it will soon hold something again. */
   readonly #byConnection = new WeakMap<Connection, Share>();
   /** What the connections of an address hold together. */
   readonly #byAddress = new Map<string, { amount: number }>();
@@ -74,7 +74,7 @@ export class FairPool {
   }
 
   #addShare(connection: Connection): Share {
-    // A closed connection has no address any more, so that the first one is kept.
+    // Store the address now, because a closed connection no longer has one.
     const share = { address: connection.remoteAddress ?? '', amount: 0 };
     this.#byConnection.set(connection, share);
     return share;

@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events';
 
 /**
- * Returns a controller that is aborted with the first of the sources. Abort it after use, which removes its listeners.
- * `AbortSignal.any` of Node.js 22 leaves memory behind for as long as one of the sources lives.
+ * Returns a controller that is aborted as soon as any source is. Abort the controller after use, which removes its
+ * listeners. `AbortSignal.any` of Node.js 22 leaks memory for as long as one of the sources lives.
  */
 export function followSignals(...sources: readonly (AbortSignal | undefined)[]): AbortController {
   const controller = new AbortController();

@@ -1,12 +1,18 @@
 import type { ResponseHeader } from '@quorate/protocol';
 import type { Member } from '../member.ts';
 
-/** The metadata with the timeline that a call is for, in hexadecimal, or `0` for any. It also asks for the id in each header. */
+/**
+ * The metadata key for the history id of the timeline that a call expects: hexadecimal, or `0` for any timeline.
+ * Sending the key also asks for the history id in each response header.
+ */
 export const historyIdKey = 'quorate-history';
 
 type Caller = { metadata(name: string): string | null };
 
-/** The id for the headers of this caller's responses. Undefined if it has not asked, or the member knows none. */
+/**
+ * The history id for this caller's response headers. Undefined if the caller has not asked for it, or the member knows
+ * none.
+ */
 export function historyIdFor(member: Pick<Member, 'status'>, caller: Caller): bigint | undefined {
   return caller.metadata(historyIdKey) === null ? undefined : member.status().historyId;
 }
@@ -18,7 +24,8 @@ export function tellHistoryId<Response>(
   response: Response,
 ): Response {
   const { header } = response as { header?: ResponseHeader };
-  // `headerAt` has made it for this caller. One without a cluster id is the state machine's, which may keep it.
+  // Only modify a header that `headerAt` made for this caller. A header without a cluster id belongs to the state
+  // machine, which may keep it.
   if (header === undefined || header.clusterId === 0n) return response;
   const historyId = historyIdFor(member, caller);
   if (historyId !== undefined) header.historyId = historyId;

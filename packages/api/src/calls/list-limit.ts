@@ -1,7 +1,7 @@
 const listedDefault = 100;
 const listedMax = 1_000;
 
-/** How many items a list of Quorate's own services has at most. A request with 0 leaves it to the member. */
+/** The maximum number of items that Quorate's own services return in a list. A request with 0 gets the default. */
 export function listLimit(requested: number): number {
   return Math.min(requested === 0 ? listedDefault : requested, listedMax);
 }

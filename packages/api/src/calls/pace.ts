@@ -5,8 +5,8 @@ const restMaxMs = 50;
 
 export type PaceOptions = {
   /**
-   * Steps may take this time in all before a pause, in milliseconds. Between them, only the events that are ready are
-   * handled. Default 0.
+   * The total time that steps may take before a pause, in milliseconds. Between those steps, the event loop handles
+   * only the events that are ready. Default 0.
    */
   readonly burstMs?: number;
   /** The shortest pause in milliseconds. Raise it for steps that keep the disk busy as well. Default 1. */
@@ -30,7 +30,7 @@ export class Pace {
     this.#restMinMs = restMinMs;
   }
 
-  /** Call it after each step, and wait for it. `startedMs` is when the step began. */
+  /** Call and await this after each step. `startedMs` is when the step began. */
   async restAfter(startedMs: number): Promise<void> {
     const clock = this.#clock;
     const burstMs = this.#burstMs;

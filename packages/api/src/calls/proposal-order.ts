@@ -8,7 +8,7 @@ type Proposer = Pick<Member, 'propose' | 'linearize' | 'clock'>;
 
 /** The position of one request among those of its connection. */
 export type WriteTurn = Batch & {
-  /** For a request that proposes nothing through this turn. Resolves when all before it have ended. */
+  /** For a request that proposes nothing through this turn. Resolves when all earlier requests have ended. */
   awaitEarlier(): Promise<void>;
   /** Must be called when the request has its answer. */
   end(): void;
@@ -23,9 +23,9 @@ type Slot = { step: ((wave: Wave) => boolean) | null; mustBeFirst: boolean };
 /**
  * Proposes the pipelined writes of each connection in the order of their requests, however long their logins take.
  *
- * They go in waves. A wave enters the replica's queue at once, so it shares a flush, and the next wave waits for its answers.
- * The writes of a connection are one group for the replica, which keeps their order when it has to propose some again.
- * The front limits the number of requests.
+ * The writes are proposed in waves. All writes of a wave enter the replica's queue together, so they share a group
+ * commit. The next wave waits for their responses. The writes of a connection form one group for the replica, which
+ * keeps their order when it has to propose some of them again. The front limits the number of requests.
  */
 export class ProposalOrder {
   readonly #member: Proposer;
@@ -81,11 +81,11 @@ export class ProposalOrder {
   #schedule(queue: readonly Slot[]): void {
     if (!queue[0]?.step) return;
     if (queue.every(({ step }) => step !== null)) sendWave(queue);
-    // The requests that came in the same packet are about to propose.
+    // Defer the wave: the other requests that came in the same packet are about to propose.
     else this.#member.clock.defer(() => sendWave(queue));
   }
 
-  /** Returns false if the replica lets the write wait outside its queue, such as for space or for the wall-clock time. */
+  /** Returns false if the write waits outside the replica's queue, such as for space or for the wall-clock time. */
   #propose(
     body: CommandBody,
     call: Call,
@@ -102,7 +102,10 @@ export class ProposalOrder {
   }
 }
 
-/** A write that was refused for its login is tried again. But the refusal stands if a write behind it has taken effect. */
+/**
+ * A write that was refused for an outdated login is retried. But the refusal stands if a later write of its wave has
+ * taken effect, because the retry would reorder them.
+ */
 async function checkRetry([own, ...later]: Wave): Promise<void> {
   const [first] = await Promise.allSettled([own]);
   const error: unknown = first.status === 'rejected' ? first.reason : null;

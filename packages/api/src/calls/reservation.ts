@@ -1,7 +1,10 @@
 import { replicaFailure } from '../errors/error-table.ts';
 import type { Connection, FairPool } from './fair-pool.ts';
 
-/** The bytes that a request or an answer holds of its connection's share. Whoever made it resizes it to 0 at the end. */
+/**
+ * The bytes of a connection's memory share that a request or a response holds. The owner must resize it to 0 when it is
+ * done.
+ */
 export class Reservation {
   readonly #memory: FairPool;
   readonly #connection: Connection;
@@ -17,7 +20,7 @@ export class Reservation {
     if (!this.tryResize(bytes)) throw replicaFailure('overloaded');
   }
 
-  /** Returns false instead of throwing. */
+  /** Like `resize`, but returns false instead of throwing. */
   tryResize(bytes: number): boolean {
     const moreBytes = bytes - this.#bytes;
     if (moreBytes > 0 && !this.#memory.take(this.#connection, moreBytes)) return false;

@@ -1,7 +1,7 @@
 import type { SessionStamp } from '@quorate/protocol';
 import { ApiError } from '../errors/api-error.ts';
 
-/** The metadata with the stamp of a write in its client session. `quorate/v1/sessions.proto` describes it. */
+/** The metadata key for a write's stamp in its client session. `quorate/v1/sessions.proto` describes the format. */
 const sessionKey = 'quorate-session';
 
 const predecessorsMax = 128;
@@ -9,8 +9,8 @@ const predecessorsMax = 128;
 const form = /^(\d{1,20}) (\d{1,16}) (\d{1,16}) (\d{1,10})((?: \d{1,16}){0,128})$/;
 
 /**
- * Reads the stamp of a call's write. Returns undefined if the client uses none. Throws
- * `invalid-argument` if the metadata is malformed, because ignoring it could execute a write twice.
+ * Reads the session stamp of a call's write. Returns undefined if the client sent no stamp. Throws `invalid-argument`
+ * if the metadata is malformed, because ignoring it could execute a write twice.
  */
 export function sessionOf(call: { metadata(name: string): string | null }): SessionStamp | undefined {
   const value = call.metadata(sessionKey);
@@ -25,7 +25,7 @@ export function sessionOf(call: { metadata(name: string): string | null }): Sess
   });
 }
 
-/** The stamp of a write in a message with many. Throws `invalid-argument` if it makes no sense. */
+/** The session stamp of a write in a message that carries many writes. Throws `invalid-argument` if it is invalid. */
 export function stampOf(
   { session, firstIncomplete }: Pick<SessionStamp, 'session' | 'firstIncomplete'>,
   { sequence, nonce, predecessors }: Pick<SessionStamp, 'sequence' | 'nonce' | 'predecessors'>,

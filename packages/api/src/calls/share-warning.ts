@@ -8,8 +8,9 @@ export type ShareWarningParts = {
 const intervalMs = 60_000;
 
 /**
- * Returns an `onShareUsed` for a `FairPool`, which warns at most once a minute. Otherwise a member whose only client is a proxy
- * would refuse at half of its limit without a word. `what` names the pool's units, such as `connections`.
+ * Returns an `onShareUsed` for a `FairPool`, which warns at most once a minute. Without the warning, a member whose
+ * only client is a proxy would silently refuse requests at half of its limit. `what` names the pool's units, such as
+ * `connections`.
  */
 export function shareWarning({ clock, logger }: ShareWarningParts, what: string) {
   let nextMs = Number.NEGATIVE_INFINITY;

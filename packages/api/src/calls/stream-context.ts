@@ -15,7 +15,7 @@ export class StreamContext {
    * Aborted when the stream is over for any reason. The handler must then return, and what it still yields is dropped.
    */
   readonly signal: AbortSignal;
-  /** The user who has opened the stream. Known before the handler runs, and undefined if nobody has to log in. */
+  /** The user who opened the stream. Set before the handler runs. Undefined if no login is required. */
   author: Author | undefined = undefined;
   readonly #incoming: IncomingCall;
   readonly #clock: Clock;
@@ -61,13 +61,16 @@ export class StreamContext {
     return this.#incoming.metadata(name);
   }
 
-  /** For one request to the replica. It is abandoned when the stream is over. */
+  /** Creates a `Call` for one request to the replica. The request is abandoned when the stream is over. */
   call(): Call {
     const deadlineMs = this.#clock.monotonicMs() + this.#times.timeoutMaxMs;
     return { deadlineMs, signal: this.signal, caller: this.connection, author: this.author };
   }
 
-  /** For an operation that is a call of its own. Its client has subtracted the time of the answer from `timeoutMs`. */
+  /**
+   * Creates the context of an operation that counts as a call of its own. The client has already subtracted the
+   * response's travel time from `timeoutMs`.
+   */
   operation(timeoutMs: number | null, startedMs: number): CallContext {
     const metadata = (this.#operationMetadata ??=
       this.metadata(historyIdKey) === '0' ? anyTimeline : noMetadata);
@@ -99,5 +102,8 @@ export class StreamContext {
 }
 
 const noMetadata = (): null => null;
-/** Only the operations of a stream that names no timeline ask for its id. For the others it would be a cost without news. */
+/**
+ * Operations ask for the history id only if their stream accepts any timeline. A client that names a timeline already
+ * knows the id.
+ */
 const anyTimeline = (name: string): string | null => (name === historyIdKey ? '0' : null);

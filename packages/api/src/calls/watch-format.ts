@@ -1,19 +1,24 @@
 import type { EventsFormat } from '@quorate/kv/internal';
 import type { WatchResponse } from '@quorate/protocol';
 
-/** How a front writes the responses of a watch as text. With it, events are formatted once for all streams of that front. */
+/**
+ * How a front formats the responses of a watch as text. It lets all streams of that front share the formatted events.
+ */
 export type WatchFormat = {
   /** The text of a response that has no events. */
   whole(response: WatchResponse): string;
-  /** The text before and after the events of a response. `response` lacks them. */
+  /** The text before and after the events of a response. `response` is passed without its events. */
   around(response: WatchResponse): readonly [before: string, after: string];
-  /** For events of which the last ends its revision. */
+  /** Formats events whose last event completes its revision. */
   readonly lastEvents: EventsFormat;
-  /** For events after which more of the same revision follow. */
+  /** Formats events that are followed by more events of the same revision. */
   readonly someEvents: EventsFormat;
-  /** Stands between two results of those functions in one response. */
+  /** Goes between two results of `lastEvents` or `someEvents` in one response. */
   readonly separator: string;
 };
 
-/** What a front adds to its `IncomingCall` to take a watch as pieces of text. That type is public, and this is not. */
+/**
+ * What a front adds to its `IncomingCall` to receive a watch as pieces of text. This type is separate because
+ * `IncomingCall` is public.
+ */
 export type FormattedCall = { readonly watchFormat?: WatchFormat | undefined };

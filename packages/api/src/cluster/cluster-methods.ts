@@ -13,7 +13,7 @@ import { headerAt, type Member } from '../member.ts';
 type NormalizeUrl = (url: string) => string | null;
 
 export type ClusterParts = MemberParts & {
-  /** Returns a URL in the form in which URLs are compared, or null if it is malformed. Default: it stays as it is. */
+  /** Returns the normalized form in which URLs are compared, or null if the URL is malformed. Default: no change. */
   readonly normalizePeerUrl?: NormalizeUrl;
 };
 
@@ -29,7 +29,7 @@ export const clusterMethods: readonly Method<ClusterParts>[] = [
     starting: 'serves-without-leader',
     routes: ['/v3/cluster/member/list'],
     handle: async ({ member }, request, context) => {
-      // Removing a member, which begins with this list, can end the alarm STALE.
+      // Removing a member can end the STALE alarm, and begins with this list. So the list must work during the alarm.
       if (request.linearizable)
         await (isStale(member.store) ? catchUpWithoutData(member, context) : member.linearize(context));
       return {
@@ -51,8 +51,8 @@ export const clusterMethods: readonly Method<ClusterParts>[] = [
       const entry = members.find(({ ID }) => ID === added[0]);
       return {
         header: headerAt(member, 0),
-        // Like etcd, answer with the role that was requested. `members` shows the present role: learner until it has
-        // caught up.
+        // Like etcd, answer with the role that was requested. `members` shows the current role: the new member is a
+        // learner until it has caught up.
         member: entry === undefined ? undefined : { ...entry, isLearner: request.isLearner },
         members,
       };
@@ -105,8 +105,8 @@ function listMembers(member: Member, configuration: Configuration): MemberEntry[
     const published = attributes.get(id);
     return {
       ID: id,
-      // An initial member has a name from the start. An added one has none until it starts, which shows clients that it
-      // never has.
+      // An initial member has a name from the start. An added member has no name until it starts, so an empty name
+      // tells clients that the member has never run.
       name: published?.name ?? name,
       peerURLs: [...peerUrls],
       clientURLs: [...(published?.clientUrls ?? [])],

@@ -7,12 +7,12 @@ type KnowingMember = Pick<Replica, 'linearize'> & {
 
 /**
  * Marks the data directory as published, shortly before the cluster learns that this member runs. If a directory is not
- * marked and the cluster knows the member anyway, the member has run with another directory, and this one lacks its
- * votes and entries.
+ * marked and the cluster knows the member anyway, the member has run with another directory, and this directory lacks
+ * the member's votes and entries.
  *
- * Call it before the first publication. It waits until the other members have accepted this one and its state machine
- * is up to date. If an earlier directory was published, this one stays unmarked, so that the peers report it. Durable
- * when it resolves. Rejects with a ReplicaError or a StorageError.
+ * Call it before the first publication. It waits until the other members have accepted this member and its state
+ * machine is up to date. If an earlier directory was published, this directory stays unmarked, so that the peers report
+ * it. The mark is durable when the promise resolves. Rejects with a ReplicaError or a StorageError.
  */
 export async function markPublished(
   directory: Pick<DataDirectory, 'identity' | 'changeIdentity'>,

@@ -15,25 +15,27 @@ export type PublicationOptions = {
   readonly clientUrls: readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The time limit of one attempt, in milliseconds. */
+  /** The timeout of one attempt, in milliseconds. */
   readonly timeoutMs: number;
   /**
    * Called once, when the member is ready for clients: the cluster knows its attributes, and the member has the role
    * for which it was added. A member that was added as a voter is a learner first, and clients wait.
    */
   readonly ready: () => void;
-  /** Called once after a failure that may last. After one of the disk the attempts go on, so `ready` may follow. */
+  /**
+   * Called once after a failure that may be permanent. After a disk failure the attempts go on, so `ready` may follow.
+   */
   readonly failed?: () => void;
 };
 
 /** The least time between the starts of two attempts. An attempt itself waits for a leader, or for a snapshot. */
 const retryMs = 500;
-/** How often a member that has caught up checks whether it has its vote. Its clients wait meanwhile. */
+/** How often a member that has caught up checks whether it was promoted to voter. Its clients wait meanwhile. */
 const promotionPollMs = 25;
 
 /**
- * Publishes this member's name and client URLs through the log, so that every member answers MemberList alike. Retries
- * until the command is applied, which is harmless because it is always the same.
+ * Publishes this member's name and client URLs through the log, so that every member gives the same answer to
+ * MemberList. Retries until the command is applied, which is safe because the command is idempotent.
  */
 export class Publication {
   readonly #options: PublicationOptions;
@@ -81,7 +83,7 @@ export class Publication {
             'could not publish the attributes of this member',
           );
           if (!hasFailed) this.#options.failed?.();
-          // Only a disk that is full or has failed may work again.
+          // Retry only storage errors: a disk that is full or has failed may work again.
           if (!(error instanceof StorageError)) return;
           hasFailed = true;
         }

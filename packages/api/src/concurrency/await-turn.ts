@@ -7,7 +7,7 @@ import { completeHeader } from '../member.ts';
 import { readsData } from '../rules.ts';
 import { readTransaction } from '../kv/kv-reads.ts';
 
-/** Lets a transaction that has failed wait for its turn, and gives it the state for its next attempt. */
+/** Lets a transaction that has failed wait for its turn, and returns the state that it needs for its next attempt. */
 export const awaitTurn: Method<WaitingParts> = unary({
   rpc: operationsService.methods.awaitTurn,
   ...readsData,
@@ -22,7 +22,8 @@ export const awaitTurn: Method<WaitingParts> = unary({
     if (!isReadOnlyTransaction(read))
       throw new ApiError('invalid-argument', 'the transaction of AwaitTurn must only read', 'none');
     const turns = member.transactionTurns;
-    // A member that has applied the transaction's failure need not ask the leader. A reserved place is older than its transaction.
+    // A member that has applied the transaction's failure need not ask the leader for a read index. A reserved position
+    // in the queue does not prove that, because it is older than its transaction.
     if (turns?.hasFailed(id) !== true) await member.linearize(context);
     const deadlineMs = Math.min(context.deadlineMs, member.clock.monotonicMs() + waitMs);
     const waiting = waitingCalls.begin(context);

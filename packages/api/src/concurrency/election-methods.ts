@@ -89,7 +89,7 @@ async function campaign(
   }
 }
 
-/** Updates the value if a candidate retries its campaign with another one. */
+/** Updates the value if a candidate retries its campaign with a different value. */
 async function bringValue(
   queue: OwnershipQueue,
   ticket: TakenTicket,
@@ -109,7 +109,7 @@ async function* observe(
   queue: OwnershipQueue,
   context: StreamContext,
 ): AsyncGenerator<LeaderResponse> {
-  // Compare the creation, too: a new leader's value may be older than the last value of the previous leader.
+  // Compare the create revision too: a new leader's value may be older than the last value of the previous leader.
   let told = { createRevision: 0, modRevision: 0 };
   while (!context.signal.aborted) {
     const { header, kv } = await queue.owner(context.call());

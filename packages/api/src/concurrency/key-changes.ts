@@ -4,7 +4,7 @@ import { replicaFailure } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 import { Wakeup } from '../calls/wakeup.ts';
 
-/** Who watches, and for how long. */
+/** The user who watches, and the signal that ends the watch. */
 export type Watching = { readonly signal: AbortSignal; readonly author: Author | undefined };
 
 /**

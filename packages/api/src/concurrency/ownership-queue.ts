@@ -28,15 +28,15 @@ export type Ticket = {
   readonly revision: number;
 };
 
-/** A ticket, with the key that was found if the lease already had the ticket. */
+/** A ticket. `earlier` is the existing key if the lease already had this ticket. */
 export type TakenTicket = Ticket & { readonly earlier: KeyValue | null };
 
 const noBytes = new Uint8Array(0);
 
 /**
  * A queue for the ownership of a name, such as a lock. Each candidate has a key `name/lease`, and the oldest key
- * belongs to the owner. A candidate waits only for the one before it, so a key that is deleted wakes one candidate.
- * etcd's client libraries use the same keys, so both can wait in the same queue.
+ * belongs to the owner. A candidate waits only for its predecessor, so deleting a key wakes only one candidate. etcd's
+ * client libraries use the same keys, so their candidates can wait in the same queue.
  */
 export class OwnershipQueue {
   readonly #member: Member;
@@ -60,7 +60,7 @@ export class OwnershipQueue {
     return { key: this.#prefix, rangeEnd };
   }
 
-  /** Takes the last ticket, or returns the one that the lease already has. Rejects with `lease-not-found`. */
+  /** Takes a ticket at the end of the queue, or returns the lease's existing ticket. Rejects with `lease-not-found`. */
   async enter(lease: bigint, value: Uint8Array, call: Call): Promise<TakenTicket> {
     const key = Buffer.concat([this.#prefix, Buffer.from(lease.toString(16))]);
     const put = PutRequest.create({ key, value, lease });
@@ -79,8 +79,8 @@ export class OwnershipQueue {
   }
 
   /**
-   * Resolves when the ticket is the first, with the header of that read. Rejects with `waiting.failure`, if the ticket
-   * is lost, or if the user may no longer read the queue and write the key of the ticket.
+   * Resolves when the ticket is first in the queue, with the header of the read that showed it. Rejects if `waiting`
+   * has a failure, if the ticket is lost, or if the user may no longer read the queue and write the ticket's key.
    */
   async awaitTurn(ticket: Ticket, waiting: WaitingCall): Promise<ResponseHeader | undefined> {
     const { key, rangeEnd } = this.range;

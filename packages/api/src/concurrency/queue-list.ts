@@ -4,18 +4,18 @@ import type { Call } from '@quorate/replica';
 import { mayReadKey } from '../auth/lease-rights.ts';
 import type { Member } from '../member.ts';
 
-/** The most tickets that a queue is listed with. */
+/** The maximum number of tickets that are listed for a queue. */
 const ticketsMax = 20;
 const valueMaxBytes = 200;
-/** How many leases and keys are looked at in one iteration. */
+/** The number of leases and keys that are examined between two yields. */
 const stepKeys = 1_000;
 
-/** The keys of everybody who wants a name. */
+/** The keys of all candidates for a name. */
 type Candidates = { readonly name: Key; readonly keys: Key[] };
 
 /**
- * Lists the names for which clients have tickets in a queue, as `OwnershipQueue` makes them. Finds them by the leases, so
- * that the cost does not depend on the number of other keys. `total` also counts those beyond `limit`.
+ * Lists the names for which clients have tickets in an `OwnershipQueue`. Finds the tickets through their leases, so
+ * that the cost does not depend on the number of other keys. `total` also counts the queues beyond `limit`.
  */
 export async function listQueues(
   member: Member,

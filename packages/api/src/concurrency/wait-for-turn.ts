@@ -16,9 +16,9 @@ export async function leaseOrNew(member: Member, lease: bigint, waiting: Waiting
 }
 
 /**
- * Waits until a ticket is the first in the queue. If waiting fails, it gives up the ticket, because the client does not
- * know the key. When the server stops it keeps the ticket, so that the client can continue to wait at another member.
- * The outcome is `none` only if the call leaves the queue as it has found it.
+ * Waits until a ticket is first in the queue. If waiting fails, the ticket is given up, because the client does not
+ * know its key. If the server stops, the ticket is kept, so that the client can continue to wait at another member. An
+ * error has the outcome `none` only if the call leaves the queue unchanged.
  */
 export async function waitForTurn(
   queue: OwnershipQueue,

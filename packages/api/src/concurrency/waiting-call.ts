@@ -9,9 +9,9 @@ import type { Member } from '../member.ts';
 export type WaitingParts = { readonly member: Member; readonly waitingCalls: WaitingCalls };
 
 /**
- * All waiting calls. Ends them when the server stops, or when their users lose the permission. The calls do not listen
- * to the signal `stopping` themselves, because adding a listener takes time in proportion to the number of listeners: a
- * minute in all for 30,000 calls.
+ * Tracks all waiting calls, and ends them when the server stops or their users lose the permission. The calls do not
+ * listen to the `stopping` signal themselves, because adding a listener takes time linear in the number of listeners: a
+ * minute in total for 30,000 calls.
  */
 export class WaitingCalls {
   readonly #member: Member;
@@ -21,7 +21,7 @@ export class WaitingCalls {
   constructor(member: Member, stopping: AbortSignal) {
     this.#member = member;
     this.#stopping = stopping;
-    // The state machine is in the middle of a command when it calls the listener.
+    // Defer the check, because the state machine is in the middle of a command when it calls the listener.
     const unsubscribe = member.store.auth.onChange(
       () => void Promise.resolve().then(() => this.#endForbidden()),
     );
@@ -89,12 +89,12 @@ export class WaitingCall {
     return this.#context.author;
   }
 
-  /** Why the waiting is over, or null while it goes on. */
+  /** Why the wait has ended, or null while the call still waits. */
   get failure(): ApiError | null {
     return this.#reason;
   }
 
-  /** Says what the user needs from now on. A change of users or roles that takes it away ends the waiting. */
+  /** Sets the permission that the user needs from now on. A change of users or roles that revokes it ends the wait. */
   requirePermission(isPermitted: (rights: Rights) => boolean): void {
     this.#isPermitted = isPermitted;
   }

@@ -37,7 +37,7 @@ export class ApiError extends Error {
     this.outcome = outcome;
   }
 
-  /** Which operation of a transaction the store has refused, if that is known. */
+  /** The index of the transaction's operation that the store refused, if it is known. */
   get operationIndex(): number | undefined {
     return this.cause instanceof StoreError ? this.cause.operationIndex : undefined;
   }

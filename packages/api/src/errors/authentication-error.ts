@@ -1,5 +1,6 @@
 /**
- * Why a token, a password or a login was refused. A wrong password and an invalid token are no errors: `verify` says so.
+ * Why a token, a password or a login was refused. A wrong password and an invalid token do not throw: `verify` reports
+ * them in its result.
  *
  * - `verify-only`: this member has only the public key of JSON Web Tokens.
  * - `user-name-too-long`: a token cannot hold the name of this user.
@@ -16,7 +17,7 @@ export type AuthenticationErrorCode =
   | 'too-many-passwords'
   | 'too-many-attempts';
 
-/** Nothing has happened, and the message says what to do. It has neither passwords nor tokens. */
+/** The request had no effect. The message says what to do, and never contains a password or a token. */
 export class AuthenticationError extends Error {
   override readonly name = 'AuthenticationError';
   readonly code: AuthenticationErrorCode;

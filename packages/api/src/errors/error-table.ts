@@ -173,7 +173,7 @@ export const authErrors: Readonly<Record<AuthErrorCode, WireError>> = {
   ),
   'not-logged-in': refused('invalid-argument', 'etcdserver: user name is empty'),
   'invalid-token': refused('unauthenticated', 'etcdserver: invalid auth token'),
-  // Clients open a stream again after this status, and log in for that.
+  // After this status, clients log in again and reopen the stream.
   'login-ended': refused('unavailable', 'quorate: the login with which the stream was opened has ended'),
 };
 
@@ -209,11 +209,11 @@ export const streamErrors: Readonly<Record<StreamErrorCode, WireError>> = {
 export function toApiError(error: unknown): ApiError | null {
   if (error instanceof ApiError) return error;
   if (error instanceof StoreError) return fromTable(storeErrors[error.code], error);
-  // The member stops because of it, so the client should retry at another one.
+  // An engine error stops the member, so the client should retry at another member.
   if (error instanceof EngineError) return fromTable({ ...replicaErrors.stopped, outcome: 'unknown' }, error);
   if (error instanceof ReplicaError) {
     const entry = replicaErrors[error.code];
-    // This message names the members in the way, and no client compares it.
+    // This message names the members that block the raise, and no client compares it.
     const keepsMessage = error.code === 'cannot-raise-version';
     return fromTable(keepsMessage ? { ...entry, message: `quorate: ${error.message}` } : entry, error);
   }
@@ -223,7 +223,7 @@ export function toApiError(error: unknown): ApiError | null {
   return null;
 }
 
-/** Makes the error for a code, where the API itself detects the problem. */
+/** Creates the client's error for a replica error code, for cases where the API itself detects the problem. */
 export function replicaFailure(code: ReplicaErrorCode): ApiError {
   return fromTable(replicaErrors[code]);
 }
@@ -240,12 +240,18 @@ export function streamFailure(code: StreamErrorCode): ApiError {
   return fromTable(streamErrors[code]);
 }
 
-/** The request has had its effect, if it has one, but its client leaves too much unread, or all clients together do. */
+/**
+ * The error for a request that was executed but whose response does not fit in memory, because its client, or all
+ * clients together, have left too many responses unread.
+ */
 export function noRoomForAnswer(): ApiError {
   return fromTable({ ...replicaErrors.overloaded, outcome: 'unknown' });
 }
 
-/** The error of a request of which an earlier step may have an effect. It keeps its status and its text. */
+/**
+ * Sets an error's outcome to `unknown`, for a request whose earlier steps may have taken effect. The status and the
+ * message stay the same.
+ */
 export function withUnknownOutcome(error: unknown): unknown {
   const known = toApiError(error);
   return known === null ? error : new ApiError(known.status, known.message, 'unknown', known.cause);

@@ -7,12 +7,13 @@ import { ApiError } from '../errors/api-error.ts';
 import { completeHeader, type Member } from '../member.ts';
 
 /**
- * A Range for one page of a list, which costs only what it returns. The wire has no field for the bounds, so only a caller
- * in this process can ask for it. To access control, the audit log and the metrics it is a Range like any other.
+ * A Range request for one page of a list, whose cost depends only on what it returns. The wire format has no field for
+ * the page's bounds, so only an in-process caller can send it. Access control, the audit log and the metrics treat it
+ * like any other Range.
  */
 export type PageRequest = RangeRequest & { readonly page: PageBounds };
 
-/** Its `count` is only that of the page. */
+/** `count` covers only this page. */
 export type PageResponse = RangeResponse & Page;
 
 export const unknownPageMessage = 'page must be the "next" of an earlier answer for this prefix';
@@ -21,7 +22,10 @@ export function isPageRequest(request: RangeRequest): request is PageRequest {
   return 'page' in request;
 }
 
-/** Reads from this member's data, like `readRange`. The pipeline counts only bytes that it encodes, so this adds to `traffic`. */
+/**
+ * Reads from this member's data, like `readRange`. Adds the page's bytes to `traffic`, because the pipeline counts only
+ * the bytes that it encodes.
+ */
 export async function readRangePage(
   member: Member,
   request: PageRequest,

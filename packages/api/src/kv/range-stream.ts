@@ -16,13 +16,13 @@ import type { StreamContext } from '../calls/stream-context.ts';
 
 /** The size of one part of the answer in bytes. A part may exceed it by one value. */
 const partMaxBytes = 256 * 1024;
-/** The most that the revisions, the version and the lease of a key add to a part. */
+/** An upper bound for the bytes that a key's revisions, version and lease add to a part. */
 const numbersMaxBytes = 48;
 
 /**
- * Answers a range in parts. Each part is read when the client has room for it. Only the last one has a header, a count
- * and `more`, because clients merge the parts. Like etcd, it refuses requests with another sort order than that of
- * the keys, or with bounds of revisions. Clients then use Range.
+ * Streams a range in parts. Each part is read when the client has room for it. Only the last part has a header, a count
+ * and `more`, because clients merge the parts. Like etcd, it refuses requests with a sort order other than ascending by
+ * key, or with revision filters. Clients then use Range.
  */
 export async function* answerRangeStream(
   parts: MemberParts,

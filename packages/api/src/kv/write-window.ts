@@ -3,8 +3,8 @@ import type { RevisionSpan } from '@quorate/protocol';
 const windowMaxMs = 60_000;
 
 /**
- * The longest time up to a minute in which all writes can be counted, and the revision at its start. The member must have
- * seen that revision, and the history after it must not be compacted.
+ * Returns the longest recent window, up to a minute, in which all writes can be counted, and the revision at its start.
+ * The member must have seen that revision, and the history after it must not be compacted.
  */
 export function writeWindow(
   spans: readonly RevisionSpan[],

@@ -9,11 +9,11 @@ import { listQueues } from '../concurrency/queue-list.ts';
 import { listLimit } from '../calls/list-limit.ts';
 import { currentHeader, type Member } from '../member.ts';
 
-/** The most keys that a lease is listed with. */
+/** The maximum number of keys that are listed for a lease. */
 const keysMax = 10;
-/** How many keys are looked at in one iteration. */
+/** The number of keys that are examined between two yields. */
 const stepKeys = 1_000;
-/** The most leases whose times the leader is asked for at once. */
+/** The maximum number of leases in one request to the leader for their remaining times. */
 const askedMax = 10_000;
 
 const { methods } = leasesService;

@@ -13,8 +13,8 @@ export type BackedUpMember = Pick<Replica, 'status' | 'clock' | 'logger'> & {
 };
 
 /**
- * Makes a file of another format from a snapshot's content, which it may read several times, one after the other. Each step must
- * be short, and may yield no bytes.
+ * Converts a snapshot's content to another file format. The function may read the content several times, but not
+ * concurrently. Each step must be short, and may yield an empty chunk.
  */
 export type BackupEncoding = (content: () => AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>;
 
@@ -60,7 +60,7 @@ export function openBackup(member: BackedUpMember, encoding?: BackupEncoding): B
         startedMs = clock.monotonicMs();
       }
     } catch (error) {
-      // A closed snapshot ends early, which an encoding may take for damage.
+      // A closed snapshot ends early, which an encoding may mistake for corruption.
       if (!isClosed) throw error;
     } finally {
       const { threadFailure } = snapshot;

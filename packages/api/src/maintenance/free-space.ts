@@ -28,7 +28,10 @@ export async function removeCompacted(member: Member, context: CallContext): Pro
   }
 }
 
-/** Returns all free space of the member's engine to the file system. Once the copy has begun, it outlasts the call. */
+/**
+ * Returns all free space of the member's engine to the file system. Once the copy has begun, it continues even if the
+ * call is cancelled.
+ */
 export async function defragment(member: Member, context: CallContext): Promise<void> {
   await removeCompacted(member, context);
   const { signal } = context;

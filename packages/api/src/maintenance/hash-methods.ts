@@ -43,7 +43,7 @@ export const hashMethods: readonly Method[] = [
   }),
 ];
 
-/** etcd's HashKV of an empty store. JSON would leave out the checksum of nothing, which is 0. */
+/** etcd's HashKV of an empty store. The real checksum would be 0, which the JSON encoding omits. */
 const emptyHash = 1_084_519_789;
 
 function hashOf({ records, crc }: RecordDigest): number {

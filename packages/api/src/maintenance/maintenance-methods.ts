@@ -37,7 +37,8 @@ export const maintenanceMethods: readonly Method[] = [
     metric: 'Alarm',
     routes: ['/v3/maintenance/alarm'],
     handle: async ({ member }, request, context) => {
-      // The state machine knows only users, and the owner of any client certificate may list alarms.
+      // The state machine knows only users, but any holder of a client certificate may list alarms. So the member lists
+      // them under its own identity.
       const { deadlineMs, signal, caller } = context;
       const call =
         request.action === AlarmAction.GET ? { deadlineMs, signal, caller, author: thisMember } : context;
@@ -102,7 +103,7 @@ function status(member: Member) {
       ...staleMessages(store),
     ],
     dbSizeInUse: store.sizeInUseBytes,
-    // A member that has just joined is in no configuration that it knows.
+    // A member that has just joined does not appear in its own configuration yet, and counts as a learner.
     isLearner: !isVoter(configuration, memberId),
     storageVersion: etcdVersion,
     dbSizeQuota: member.spaceQuotaBytes,

@@ -3,7 +3,7 @@ import { type File, type FileSystem, StorageError } from '@quorate/storage';
 import { crc32 } from '@quorate/storage/internal';
 import { ApiError } from '../errors/api-error.ts';
 
-/** A directory whose files that end in `.tmp` are removed at a start. */
+/** A directory whose `.tmp` files are removed at startup. */
 export type ScratchDirectory = {
   readonly fileSystem: FileSystem;
   readonly path: string;
@@ -11,16 +11,20 @@ export type ScratchDirectory = {
   readonly space: () => Promise<{ readonly freeBytes: number } | null>;
 };
 
-/** The file leaves as much of the disk free as the store uses, within these limits. A full disk stops the member. */
+/**
+ * The temporary file must leave as much disk space free as the store uses, clamped to these limits. A full disk would
+ * stop the member.
+ */
 const reserveMinBytes = 16 * 1024 * 1024;
 const reserveMaxBytes = 128 * 1024 * 1024;
 const pieceBytes = 64 * 1024;
-/** How much of the source goes into the file for each piece that the reader takes. */
+/** The bytes that are copied from the source to the file for each piece that the consumer takes. */
 const aheadBytes = 256 * pieceBytes;
 
 /**
- * Yields the bytes of `source`. From when `isUrgent` says so, it reads the source much faster than its own reader does, and
- * keeps the rest in a temporary file. Without room for that it fails, because an open source would fill the disk, too.
+ * Yields the bytes of `source`. Once `isUrgent` returns true, it reads the source much faster than the consumer does,
+ * and spills the excess to a temporary file. It fails if the disk has no room for that file, because keeping the source
+ * open would fill the disk too.
  */
 export async function* readAhead(
   source: AsyncIterator<Uint8Array, void>,

@@ -13,19 +13,20 @@ import { headerAt, type Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 
 /**
- * The most snapshots at a time, shared by all clients. Each one costs time, and keeps the engine from freeing space.
+ * The maximum number of concurrent snapshots, for all clients together. Each snapshot costs time, and keeps the engine
+ * from freeing space.
  */
 const snapshotsMax = 8;
 /**
- * The longest time in milliseconds that a client may leave the stream waiting, because an open snapshot keeps the
- * engine from freeing space. Each byte that the client takes adds some time again, so it must take 64 KiB a second on
+ * The longest time in milliseconds that a client may stall the stream, because an open snapshot keeps the engine from
+ * freeing space. Each byte that the client reads earns some time back, so the client must read 64 KiB a second on
  * average.
  */
 const stallMaxMs = 60_000;
 const addedMsPerByte = 1_000 / (64 * 1024);
 /**
- * The engine's files grow with every write while a snapshot is open. So the rest of it goes into a file when it has been open
- * for this time, and the store has written this part of its size meanwhile.
+ * The engine's files grow with every write while a snapshot is open. So the rest of the snapshot is spilled to a file
+ * once it has been open for `readAheadAfterMs`, and the store has meanwhile written `readAheadWrittenPart` of its size.
  */
 const readAheadAfterMs = 2_000;
 const readAheadWrittenPart = 1 / 8;
@@ -35,15 +36,17 @@ const paddingLengthBytes = 2;
 
 export type SnapshotOptions = {
   /**
-   * Makes the database that clients of etcd get, whose size is a multiple of 512 bytes. Default: they get Quorate's format, as
-   * Quorate's own clients always do.
+   * Encodes the database file that etcd's clients get, whose size is a multiple of 512 bytes. Default: they get
+   * Quorate's format, as Quorate's own clients always do.
    */
   readonly etcdDatabase?: BackupEncoding | undefined;
-  /** Holds the snapshots of slow clients. Default: they are read from the engine to the end. */
+  /** Where the snapshots of slow clients are spilled. Default: a snapshot is read from the engine until its end. */
   readonly scratch?: ScratchDirectory;
 };
 
-/** `snapshots` is taken from only after the authorization, so that nobody else keeps backups from running. */
+/**
+ * A call takes a slot of `snapshots` only after it is authorized, so that unauthorized callers cannot block backups.
+ */
 export type SnapshotParts = MemberParts & SnapshotOptions & { readonly snapshots: FairPool };
 
 export const snapshotPool = (): FairPool => new FairPool({ size: snapshotsMax, connectionParts: 16 });
@@ -73,7 +76,7 @@ export const snapshotMethods: readonly Method<SnapshotParts>[] = [
   }),
 ];
 
-/** In the first release, grpc-js added its own name. */
+/** Compares only the first word of the user agent, because in the first release grpc-js appended its own name. */
 function isOwnClient(context: StreamContext): boolean {
   return context.metadata('user-agent')?.split(' ')[0] === 'quorate-client';
 }
@@ -127,7 +130,7 @@ async function* streamSnapshot(
   }
 }
 
-/** Returns a function that tells whether a snapshot that is opened now has become a burden. */
+/** Returns a function that tells whether a snapshot opened now should be spilled to a file. See `readAheadAfterMs`. */
 function watchGrowth({ clock, store }: Member): () => boolean {
   const fromMs = clock.monotonicMs() + readAheadAfterMs;
   const maxBytes = (store.writtenBytes ?? 0) + store.sizeInUseBytes * readAheadWrittenPart;
