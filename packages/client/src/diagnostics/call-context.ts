@@ -1,14 +1,14 @@
 /**
- * Knows on whose behalf code runs: the program, one of its calls, or background work. A public method that the client calls
- * for one of the latter two is no call of the program, and is not published.
+ * Tracks on whose behalf code runs: the program, one of the program's calls, or background work. If the client calls
+ * one of its own public methods for a call or for background work, that inner call is not published.
  *
- * Without a subscriber the storage is never entered, so Node.js does not track it.
+ * Without a subscriber, the AsyncLocalStorage is never entered, so Node.js does not track async contexts for it.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { channel, tracingChannel } from 'node:diagnostics_channel';
 import type { BackgroundMessage, TracedCall } from './messages.ts';
 
-/** `call` is null for background work. What goes on after the end of a call is no part of it. */
+/** `call` is null for background work. Code that runs after a call has ended is not part of that call. */
 export type Activity = { readonly call: TracedCall | null; isEnded: boolean };
 
 export const { start, end, asyncStart, asyncEnd, error } = tracingChannel<TracedCall>('quorate:call');
@@ -32,7 +32,10 @@ export function isProgram(): boolean {
   return activities.getStore()?.isEnded ?? true;
 }
 
-/** The published call for which the present code runs. Ask before a request is queued: it continues in the context of another. */
+/**
+ * The published call on whose behalf the current code runs. Read it before queueing a request, because a queued request
+ * resumes in another call's async context.
+ */
 export function currentCall(): TracedCall | null {
   const activity = isTracing() ? activities.getStore() : undefined;
   return activity === undefined || activity.isEnded ? null : activity.call;
@@ -42,7 +45,10 @@ export function during<Result>(activity: Activity, work: () => Result): Result {
   return activities.run(activity, work);
 }
 
-/** Runs code of the program, such as a callback or the listeners of a signal. Its calls are published as calls of their own. */
+/**
+ * Runs the program's own code, such as a callback or a signal's listeners. The client calls that this code makes are
+ * published as separate calls.
+ */
 export function asProgram<Values extends unknown[], Result>(
   work: (...values: Values) => Result,
   ...values: Values
@@ -51,8 +57,9 @@ export function asProgram<Values extends unknown[], Result>(
 }
 
 /**
- * Begins work that serves many calls, or outlives the one that starts it. Subscribers take their own context away from it.
- * Every other `AsyncLocalStorage` stays as it is, because programs and the test cluster rely on theirs in jobs and listeners.
+ * Starts work that serves many calls, or outlives the call that starts it. Subscribers of `quorate:background` can
+ * detach the work from their own async context. Every other `AsyncLocalStorage` keeps its value, because programs and
+ * the test cluster rely on those values in jobs and listeners.
  */
 export function inBackground<Result>(name: string, work: () => Result): Result {
   const run = isTracing() ? () => activities.run(background, work) : work;

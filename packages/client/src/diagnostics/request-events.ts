@@ -1,4 +1,4 @@
-/** Publishes what happens to requests on their way. It makes no message for a channel without a subscriber. */
+/** Publishes retries, hedged copies and changes of endpoint. No message is built for a channel without a subscriber. */
 import { type Channel, channel } from 'node:diagnostics_channel';
 import type { QuorateError } from '../quorate-error.ts';
 import {
@@ -14,7 +14,7 @@ const hedges = channel('quorate:hedge');
 const endpointChanges = channel('quorate:endpoint');
 
 export interface TracedRequest {
-  /** The published calls that it serves. */
+  /** The published calls that the request serves. */
   tracedCalls(): readonly TracedCall[];
 }
 
@@ -38,7 +38,7 @@ export function publishRetry(
   retries.publish({ calls, endpoint: at.endpoint.address, error, pauseMs } satisfies RetryMessage);
 }
 
-/** A write that went to all voters goes to the leader next. */
+/** Publishes that a write that went to all voters is retried at the leader. */
 export function publishRetryAtLeader(request: TracedRequest): void {
   if (!retries.hasSubscribers) return;
   const calls = request.tracedCalls();
@@ -49,7 +49,10 @@ export function publishHedge(request: TracedRequest, from: RequestTarget, to: Re
   publishMove(hedges, request, from, to);
 }
 
-/** Tells the calls of a request where it is. Every request comes here, so the caller first checks `start.hasSubscribers`. */
+/**
+ * Sets `endpoint` on the traced calls of a request. This is on the path of every request, so the caller first checks
+ * `start.hasSubscribers`.
+ */
 export function traceEndpoint(
   request: TracedRequest,
   at: RequestTarget & { readonly connection: object },
@@ -59,11 +62,14 @@ export function traceEndpoint(
   for (const call of request.tracedCalls()) call.endpoint = at.endpoint.address;
 }
 
-/** Notices when a client's requests take another connection than before. */
+/** Publishes on `quorate:endpoint` when a client's requests switch to another connection. */
 export class EndpointTrail {
   #last: RequestTarget | null = null;
 
-  /** Requests for one given endpoint, and those that take the members in turn, say nothing about the client's choice. */
+  /**
+   * Only requests for the leader count. Requests for a given endpoint, and round-robin requests, do not show which
+   * endpoint the client prefers.
+   */
   note(request: TracedRequest & { readonly to: unknown }, place: RequestTarget): void {
     if (place === this.#last || request.to !== 'leader') return;
     const last = this.#last;

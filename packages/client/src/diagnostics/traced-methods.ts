@@ -1,6 +1,6 @@
 /**
- * Publishes the calls of public methods, with the events of `TracingChannel.tracePromise`. That method itself would put each
- * result into the message, and knows no iterators.
+ * Publishes the calls of public methods, with the same events as `TracingChannel.tracePromise`. That method is not
+ * used, because it would put each result into the message, and does not support iterators.
  */
 import {
   type Activity,
@@ -22,14 +22,16 @@ type Step = Promise<IteratorResult<unknown>>;
 type Method = (this: unknown, ...values: unknown[]) => Promise<unknown> | Steps;
 
 /**
- * - `no-call`: it makes no request.
- * - `background`: it returns an iterator without an end, whose requests are background work.
+ * Why a method is not published as a call:
+ * - `no-call`: the method makes no request.
+ * - `background`: the method returns an endless iterator, whose requests are background work.
  */
 type Exception = 'no-call' | 'background';
 
 /**
- * Wraps the methods of a class, and those of its base class, which become its own, so that they publish their calls and name them in
- * their errors. Each must return a promise or an async generator, unless it is among the exceptions.
+ * Wraps the methods of a class, so that they publish their calls and add their name to their errors. The methods of the
+ * base class are wrapped too, and become the class's own. Each method must return a promise or an async generator,
+ * unless it is listed in `exceptions`.
  */
 export function traceMethods<Instance extends object>(
   { prototype }: { readonly prototype: Instance },
@@ -56,8 +58,8 @@ export function traceMethods<Instance extends object>(
 }
 
 /**
- * The only layer around a method while nobody subscribes. It passes errors to `rethrow`, but an iterator names its own. With a
- * subscriber, the calls of the program go to `traced` instead.
+ * Wraps a method so that its errors go to `rethrow`. An iterator is returned unchanged, and must add the name to its
+ * own errors. Without a subscriber, this is the only wrapper that runs. With one, the program's calls go to `traced`.
  */
 function wrap(plain: Method, rethrow: Rethrow, traced: Method | null): Method {
   function method(this: unknown, first?: unknown, second?: unknown): ReturnType<Method> {
@@ -76,11 +78,11 @@ function wrap(plain: Method, rethrow: Rethrow, traced: Method | null): Method {
   return Object.defineProperties(method, { name: { value: plain.name }, length: { value: plain.length } });
 }
 
-/** The calls that may run a function several times, with its index among their arguments. */
+/** The methods that may run a callback several times, each with the index of the callback among its arguments. */
 const workIndexes: Readonly<Record<string, number>> = { transact: 0, 'values.update': 1 };
 
 function countingRuns(call: TracedCall, work: unknown): unknown {
-  // The method refuses anything else.
+  // Pass on anything but a function unchanged, so that the method refuses it.
   if (typeof work !== 'function') return work;
   return (...values: unknown[]): unknown => {
     call.runs = (call.runs ?? 0) + 1;
@@ -119,7 +121,7 @@ function detached(name: string, plain: Method): Method {
   };
 }
 
-/** A generator runs in the context of whoever asks for its next item. */
+/** Wraps each step of a generator, because a generator runs in the async context of whoever asks for its next item. */
 function aroundSteps(steps: Steps, around: (step: () => Step) => Step): Steps {
   for (const name of ['next', 'return', 'throw'] as const) {
     const step: (value: unknown) => Step = steps[name].bind(steps);
@@ -144,7 +146,7 @@ class OpenCall implements Activity {
     );
   }
 
-  /** Takes a step of an iterator. The call ends with the last one. */
+  /** Runs one step of an iterator. The call ends with the last step. */
   take(step: () => Step): Step {
     if (this.isEnded) return step();
     return during(this, step).then(

@@ -5,7 +5,7 @@ import type { EndpointSet, Route } from './endpoint-set.ts';
 import { askOnce } from '../transport/ask-once.ts';
 import { inBackground } from '../diagnostics/call-context.ts';
 
-/** The shortest interval between two searches, and the time limit of one status request. */
+/** The shortest interval between two searches for the leader, and the timeout of one status request. */
 const searchIntervalMs = 1_000;
 const statusTimeoutMs = 1_000;
 
@@ -19,7 +19,7 @@ export class LeaderTracker {
   readonly #endpoints: EndpointSet;
   readonly #settings: Settings;
   #term = 0;
-  /** The timeline whose term that is. */
+  /** The timeline to which `#term` belongs. */
   #timeline = noHistory;
   #leader: Route | null = null;
   #search: Promise<void> | null = null;
@@ -53,7 +53,7 @@ export class LeaderTracker {
     this.#leader = null;
   }
 
-  /** Forgets the leader if this endpoint, which does not answer, was the leader's. */
+  /** Called when an endpoint does not answer. Forgets the leader if that endpoint is the leader's. */
   lost(route: Route): void {
     if (this.#leader === route) this.#leader = null;
   }
@@ -80,7 +80,8 @@ export class LeaderTracker {
   async #find(): Promise<void> {
     for (const route of this.#endpoints.routes) {
       if (this.#closed) return;
-      // Skip an endpoint that has just failed or is late: it would cost time, and is hardly the leader's.
+      // Skip an endpoint that has just failed or is late: asking it would cost time, and it is unlikely to be the
+      // leader.
       if (!route.health.takesCalls(this.#settings.clock.nowMs())) continue;
       const status = await this.#status(route);
       if (status === null || status.header === undefined) continue;

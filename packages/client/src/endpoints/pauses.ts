@@ -3,12 +3,12 @@ import { setRetryTimer } from '../clock.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
 import type { Settings } from '../client-options.ts';
 
-/** The pauses of a client's calls, which end early when it is closed. */
+/** The backoffs and other pauses of a client's calls. They end early when the client is closed. */
 export class Pauses {
   /** Set when the client begins to close. No call is retried afterwards. */
   isClosed = false;
   readonly #settings: Settings;
-  /** A function for each current pause, which ends it, and whether that is a pause before a retry. */
+  /** Maps the function that ends each current pause to whether that pause is a backoff before a retry. */
   readonly #ends = new Map<() => void, boolean>();
 
   constructor(settings: Settings) {
@@ -73,7 +73,7 @@ export class Pauses {
       throw new QuorateError('client-closed', 'the client was closed during the call', { outcome });
   }
 
-  /** Lets all retries begin now, because there is a connection that works. */
+  /** Ends all backoffs early. Called when a working connection has been found. */
   endBackoffs(): void {
     for (const [end, isBackoff] of this.#ends) if (isBackoff) end();
   }

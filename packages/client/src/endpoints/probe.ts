@@ -15,10 +15,10 @@ export function probeRequest(key = probedKey): Uint8Array {
 }
 
 /**
- * Whether a connection leads to a member that has a leader. The probe is a linearizable read, like that of `etcdctl endpoint
- * health`. It travels on the stream of operations, which a proxy keeps at one member.
+ * Checks whether a connection leads to a member that has a leader. The probe is a linearizable read, like that of
+ * `etcdctl endpoint health`. It uses the operation stream, which a proxy keeps at one member.
  *
- * Without a valid token it can only find that the member is `alive`, as a learner or a member that is cut off is, too.
+ * Without a valid token, the best result is `alive`, which a learner or a partitioned member also gives.
  */
 export async function probe(connection: Connection, key = probedKey): Promise<ProbeResult> {
   if (!connection.isReady) return 'fails';
@@ -31,7 +31,8 @@ export async function probe(connection: Connection, key = probedKey): Promise<Pr
     operation: OperationMethod.RANGE,
   });
   if (result.ok) return 'serves';
-  // A member checks the token before it asks the leader, and permissions afterwards.
+  // A member checks the token before it contacts the leader, and permissions afterwards. So "permission denied" shows
+  // that the member has a leader, but a refused token does not.
   if (!wantsLogin(result.failure.details)) return isForUser(result.failure.details) ? 'serves' : 'fails';
   const answer = await askOnce(connection, healthService.methods.check, { service: '' }, probeTimeoutMs);
   return answer?.status === health.HealthCheckResponse_ServingStatus.SERVING ? 'alive' : 'fails';

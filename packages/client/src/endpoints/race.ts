@@ -2,10 +2,10 @@ import type { UnaryResult } from '../transport/connection.ts';
 import type { Route } from './endpoint-set.ts';
 import type { Sendable } from './sendable.ts';
 
-/** The most copies of one attempt. A write whose trial has failed keeps one. */
+/** The most hedged copies of one attempt. A write whose trial copy has failed may get further copies. */
 const copiesMax = 4;
 
-/** How a request has ended, at the endpoint whose result counts, and the token that it had. */
+/** The result of a request, with the route and the auth token of the copy that decided it. */
 export class Delivery {
   readonly route: Route;
   readonly token: string | null;
@@ -21,13 +21,13 @@ export class Delivery {
   }
 }
 
-/** An attempt and its copies. The first result that decides the call ends the race. */
+/** An attempt and its hedged copies. The first result that decides the call ends the race. */
 export class Race {
   readonly request: Sendable;
   readonly resolve: (delivery: Delivery | Promise<never>) => void;
-  /** Those without a result, the newest last. */
+  /** The legs that have no result yet, the newest last. */
   legs: readonly Leg[] = [];
-  /** A write without a client session would take effect twice. */
+  /** Starts at 0 for a write without a client session, because a copy could take effect a second time. */
   copiesLeft: number;
   copiedTick = -1;
   /** The endpoint of the leg that failed last. */
@@ -43,13 +43,16 @@ export class Race {
   }
 }
 
-/** The request of a race at one endpoint. It goes on after the race, because its answer shows that the member is back. */
+/**
+ * One copy of a race's request, at one endpoint. A leg is not cancelled when the race ends, because a late answer shows
+ * that the member has recovered.
+ */
 export class Leg {
   readonly race: Race;
   readonly route: Route;
   readonly token: string | null;
   readonly sentTick: number;
-  /** When it became overdue or was last copied. Null while it is not overdue. */
+  /** When the leg became overdue or was last copied. Null while it is not overdue. */
   overdueTick: number | null = null;
   older: Leg | null = null;
   newer: Leg | null = null;
@@ -62,7 +65,7 @@ export class Leg {
   }
 }
 
-/** Legs in the order in which they were sent. A Set would keep old ones alive: see `WaitingOperations`. */
+/** A linked list of legs in the order of sending. A Set would keep finished legs in memory: see `WaitingOperations`. */
 export class LegList {
   oldest: Leg | null = null;
   #newest: Leg | null = null;

@@ -10,20 +10,29 @@ const avoidance: BackoffPolicy = { baseMs: 200, maxMs: 5_000 };
 export type HealthState =
   /** No attempt has failed since the last success, and none is overdue. */
   | 'healthy'
-  /** An attempt has failed since the last success. Other endpoints are preferred for a time that doubles with each failure. */
+  /**
+   * An attempt has failed since the last success. Other endpoints are preferred for a time that doubles with each
+   * failure.
+   */
   | 'failing'
-  /** An attempt is overdue, but the whole cluster may be slow. New calls prefer other members, and one request is copied as a trial. */
+  /**
+   * An attempt is overdue, but the whole cluster may be slow. New calls prefer other members, and one request is hedged
+   * as a trial.
+   */
   | 'overdue'
-  /** An attempt is overdue, and another connection has answered in its stead. All overdue requests are copied, and watches move. */
+  /**
+   * An attempt is overdue, and another connection has answered instead. All overdue requests are hedged, and watches
+   * move to another route.
+   */
   | 'silent';
 
-/** A request that is overdue here and was copied to another member, to find out whether only this one is late. */
+/** An overdue request that was copied to another member, to find out whether only this route's member is slow. */
 export type Trial = { readonly isOver: boolean };
 
 /**
  * What the client knows about the member behind one connection. DESIGN.md has the table of the transitions.
  *
- * Anybody may ask it. Only this folder calls the `note` methods. Ticks are those of `Hedger`.
+ * Any code may read the state, but only this folder calls the `note` methods. Ticks are those of `Hedger`.
  */
 export class RouteHealth {
   /** The number of failures since the last success. */
@@ -34,7 +43,9 @@ export class RouteHealth {
   #overdue = 0;
   #overdueSinceTick = 0;
   #answeredTick = -1;
-  /** It outlasts the overdue attempts, so a member that has answered nothing since needs no second trial. */
+  /**
+   * Stays true after the overdue attempts have ended, so a member that has not answered since needs no second trial.
+   */
   #isSilenceProven = false;
   #trial: Trial | null = null;
 
@@ -44,18 +55,22 @@ export class RouteHealth {
   #loginRefusal: CallFailure | null = null;
   #memberId = 0n;
 
-  /** Overdue attempts hide failures, which count again when those attempts have ended. */
+  /**
+   * While attempts are overdue, the state ignores failures. The failures count again when those attempts have ended.
+   */
   get state(): HealthState {
     if (this.#overdue > 0) return this.#isSilenceProven ? 'silent' : 'overdue';
     return this.#failures > 0 ? 'failing' : 'healthy';
   }
 
-  /** Whether it is `overdue` or `silent`. */
+  /** Whether the state is `overdue` or `silent`. */
   get isLate(): boolean {
     return this.#overdue > 0;
   }
 
-  /** Whether more is wrong than one failure, which the loss of a connection explains. */
+  /**
+   * Whether the route is late, or has failed more than once in a row. A single failure may be just a lost connection.
+   */
   get hasLastingTrouble(): boolean {
     return this.#failures > 1 || this.isLate;
   }
@@ -65,7 +80,7 @@ export class RouteHealth {
     return this.#avoidUntilMs;
   }
 
-  /** When it last became late. */
+  /** The tick at which the route last became late. */
   get overdueSinceTick(): number {
     return this.#overdueSinceTick;
   }
@@ -75,12 +90,15 @@ export class RouteHealth {
     return this.#trial?.isOver === false ? this.#trial : null;
   }
 
-  /** Counts the answers that needed a leader. While it grows, the connection is of use, whatever its state. */
+  /** Counts the answers that needed a leader. While the count grows, the connection is useful, whatever its state. */
   get served(): number {
     return this.#served;
   }
 
-  /** Why the member passed its latest login on to others, as a learner does. Null if it did not. */
+  /**
+   * The failure of the latest login here, if the client had to try another endpoint, as after a learner's refusal.
+   * Otherwise null.
+   */
   get loginRefusal(): CallFailure | null {
     return this.#loginRefusal;
   }
@@ -99,7 +117,7 @@ export class RouteHealth {
     return this.#avoidUntilMs > nowMs;
   }
 
-  /** Whether it is `healthy`, or `failing` and due for another attempt. */
+  /** Whether the route is `healthy`, or `failing` and due for another attempt. */
   takesCalls(nowMs: number): boolean {
     return !this.isLate && !this.isAvoided(nowMs);
   }
@@ -116,7 +134,10 @@ export class RouteHealth {
     this.#avoidUntilMs = nowMs + backoffDelayMs(this.#failures, avoidance, random);
   }
 
-  /** `healthy` and `failing` become `overdue`, or `silent` if that was proven before. `noteOverdueEnded` must follow. */
+  /**
+   * `healthy` and `failing` become `overdue`, or `silent` if the member's silence is already proven. `noteOverdueEnded`
+   * must follow.
+   */
   noteOverdue(tick: number): void {
     if (this.#overdue === 0) this.#overdueSinceTick = tick;
     this.#overdue += 1;
@@ -127,18 +148,23 @@ export class RouteHealth {
     this.#overdue -= 1;
   }
 
-  /** `silent` becomes `overdue`. Any answer counts, also one that no call waits for. */
+  /** `silent` becomes `overdue`. Any answer counts, even one that no call is waiting for. */
   noteAnswer(tick: number): void {
     this.#answeredTick = tick;
     this.#isSilenceProven = false;
   }
 
-  /** Another member has answered a request that is overdue here since that tick. `overdue` becomes `silent`, unless this one is only busy. */
+  /**
+   * Called when another member has answered a request that has been overdue here since `overdueTick`. `overdue` becomes
+   * `silent`, unless this member has answered other requests meanwhile, and so is only busy.
+   */
   noteOvertaken(overdueTick: number): void {
     if (this.#answeredTick < overdueTick) this.#isSilenceProven = true;
   }
 
-  /** A new connection to the endpoint was served while this one was not. `overdue` becomes `silent`. */
+  /**
+   * Called when a new connection to the endpoint was served while this connection was not. `overdue` becomes `silent`.
+   */
   noteReplaced(): void {
     this.#isSilenceProven = true;
   }
@@ -147,7 +173,10 @@ export class RouteHealth {
     this.#trial = trial;
   }
 
-  /** A copy has failed, which says nothing about this member. If it was the trial, another one may begin. */
+  /**
+   * Called when a hedged copy has failed, which says nothing about this member. If that copy was the trial, another
+   * trial may begin.
+   */
   noteFailedCopy(trial: Trial): void {
     if (this.#trial === trial) this.#trial = null;
   }
@@ -156,13 +185,18 @@ export class RouteHealth {
     this.#served += 1;
   }
 
-  /** A member that is only `alive` gets the benefit of the doubt, unless it has refused something since the last probe. */
+  /**
+   * Counts a successful probe as served. The result `alive` counts too, unless the member has refused a login or a
+   * stream since the last probe.
+   */
   noteProbe(found: ProbeResult): void {
     if (found === 'serves' || (found === 'alive' && !this.#hasRefused)) this.#served += 1;
     this.#hasRefused = false;
   }
 
-  /** Notes the error of a login or a stream. Unlike a probe, those learn the member's state even without a valid token. */
+  /**
+   * Notes the error of a login or a stream. Unlike a probe, these show the member's state even without a valid token.
+   */
   noteError({ code }: QuorateError): void {
     this.#hasRefused ||= code === 'learner' || code === 'no-leader' || code === 'corrupt';
   }

@@ -5,25 +5,26 @@ import type { Pauses } from './pauses.ts';
 import { probe, probedKey } from './probe.ts';
 import { inBackground } from '../diagnostics/call-context.ts';
 
-/** How long the old connection may take for its probe before a new one is opened. */
+/** How long to wait for the probe of the old connection before opening a new connection. */
 const headStartMs = 100;
-/** The intervals between the beginnings of checks. They start again after `calmMs` without a check. */
+/** The backoff between the starts of two checks. It is reset after `calmMs` without a check. */
 const intervals: BackoffPolicy = { baseMs: 250, maxMs: 1_000 };
 const calmMs = 5_000;
 
 /**
- * Replaces a silent or useless connection by a new one to the same endpoint, which a balancer may lead to another member.
+ * Replaces a silent or failing connection with a new connection to the same endpoint, which a load balancer may route
+ * to another member.
  *
- * A check probes the old connection, and then a new one. The new one wins only if it is served while the old one is not, so
- * neither a slow request nor a busy cluster replaces anything. A client makes one check at a time.
+ * A check probes the old connection, and then a new one. The new connection wins only if it is served while the old one
+ * is not, so neither a slow request nor a busy cluster causes a replacement. A client runs one check at a time.
  */
 export class RouteRepair {
-  /** The key that probes count. Once the client has a namespace, it lies in the latest one. */
+  /** The key that probes read. Once the client has a namespace, the key lies in the most recently created namespace. */
   probedKey: Uint8Array = probedKey;
   readonly #settings: Settings;
   readonly #endpoints: EndpointSet;
   readonly #pauses: Pauses;
-  /** The routes that wait for a check or are in one, and what each had served when it fell under suspicion. */
+  /** The routes that are being checked or wait for a check, each with its `served` count when it became a suspect. */
   readonly #suspects = new Map<Route, number>();
   #candidate: Route | null = null;
   #checks = 0;
@@ -35,7 +36,7 @@ export class RouteRepair {
     this.#pauses = pauses;
   }
 
-  /** Has a route checked in the background, unless calls have a good one to go to. */
+  /** Checks a route in the background, unless another route is healthy and can take the calls. */
   suspect(route: Route): void {
     if (route.connection.isReplaceable !== true || this.#suspects.has(route)) return;
     // After the loss of a connection, the retry opens a new one anyway.

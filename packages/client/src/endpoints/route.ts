@@ -3,8 +3,8 @@ import type { Endpoint } from '../transport/endpoint.ts';
 import { RouteHealth } from './route-health.ts';
 
 /**
- * A connection to an endpoint, and who uses it. A second connection to the same endpoint is another route, because it may
- * lead to another member.
+ * A connection to an endpoint, with its health and the calls and streams that use it. A second connection to the same
+ * endpoint is a separate route, because it may lead to another member.
  */
 export class Route {
   readonly endpoint: Endpoint;
@@ -26,7 +26,7 @@ export class Route {
     return this.#successor?.latest ?? this;
   }
 
-  /** Whether it takes no new calls. It closes when those under way have ended. */
+  /** Whether the route takes no new calls. Its connection closes when the calls in flight have ended. */
   get isRetired(): boolean {
     return this.#isRetired;
   }

@@ -14,13 +14,13 @@ export interface Sendable extends TracedRequest {
   /** No further attempt begins if less time than this is left. */
   readonly retryMinMs: number;
   readonly signal: AbortSignal | undefined;
-  /** Whether it travels on the stream of operations, if the server has one. */
+  /** Whether the request uses the operation stream, if the server has one. */
   readonly isOperation: boolean;
-  /** The place of a single write in the order of writes. */
+  /** The position of a single write in the client's write order. */
   readonly ticket?: WriteTicket | null;
-  /** The next attempt, if there are so many endpoints. */
+  /** Builds the next attempt. `endpoints` is the number of endpoints that the client can choose from. */
   attempt(nowMs: number, endpoints: number, order: WriteOrder): UnaryAttempt;
-  /** Whether it would overtake no earlier write if it were sent there now. */
+  /** Whether the request can be sent on `route` now without overtaking an earlier write. */
   maySend(order: WriteOrder, route: Route): boolean;
   noteSent(order: WriteOrder, route: Route): void;
 }

@@ -1,8 +1,8 @@
 import type { Spellings } from './meant-name.ts';
 
 /**
- * What clients of etcd, Redis and Consul call the options that several of our functions take. Names that differ only in
- * case, separators, unit, the order of words or a leading "with" need no entry.
+ * The names that clients of etcd, Redis and Consul use for the options that several of our functions take. Names that
+ * differ only in case, separators, unit, word order or a leading "with" need no entry.
  */
 export const foreignSpellings: Spellings = {
   timeoutMs: ['deadline', 'requestTimeout', 'commandTimeout'],

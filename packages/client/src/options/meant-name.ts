@@ -1,13 +1,13 @@
 import { editDistance } from '@quorate/protocol/internal';
 
-/** For a name of ours, what other libraries call the same thing. Case, separators and units do not matter. */
+/** Maps each of our option names to the names that other libraries use. Case, separators and units do not matter. */
 export type Spellings = Readonly<Record<string, readonly string[]>>;
 
 const units: ReadonlySet<string> = new Set(
   'in ms msec millis milliseconds s sec secs second seconds mins minutes hours days bytes kb mb'.split(' '),
 );
 
-/** The one of `names` that somebody who wrote `written` has most likely meant, or null if none is close. */
+/** Returns the name in `names` that `written` most likely stands for, or null if none is close. */
 export function meantName(
   written: string,
   names: readonly string[],
@@ -32,7 +32,10 @@ function isSameName(one: string, other: string): boolean {
   );
 }
 
-/** Short words that differ in one letter are usually different words, and so are those with another first letter. */
+/**
+ * Whether `written` is a typo of `name`. The test is stricter for short names, because short words that differ in one
+ * letter, especially the first, are often different words.
+ */
 function isTypo(written: string, name: string): boolean {
   if (name.length < 4) return false;
   if (name.length < 9) return written[0] === name[0] && editDistance(written, name) <= 1;
@@ -41,7 +44,7 @@ function isTypo(written: string, name: string): boolean {
 
 function withoutUnit(name: string): string[] {
   const words = name.split(/[_\- ]|(?<=[a-z])(?=[A-Z])/).map(letters);
-  // The options of etcd's Go client are called like `WithLease`.
+  // Drop a leading "with", because the options of etcd's Go client have names like `WithLease`.
   return words.filter((word, index) => (index === 0 ? word !== 'with' : !units.has(word)));
 }
 

@@ -6,44 +6,53 @@ import { describeType, QuorateError } from '../quorate-error.ts';
 
 export { describeArgument } from '../quorate-error.ts';
 
-/** What is checked of an option's value: nothing (`true`), that it is one of some words, or the options inside it. */
+/** How an option's value is checked: not at all (`true`), against a list of allowed strings, or as nested options. */
 type ValueRule = true | readonly string[] | Pick<OptionNames<object>, 'findNestedProblem'>;
 
-/** Every name of `Options` and no other, so that the compiler keeps a list in step with its type. */
+/** Requires exactly the names of `Options`, so that the compiler keeps a list of names in sync with its type. */
 export type NameList<Options> = { readonly [Name in keyof Options]-?: ValueRule };
 
-/** What a function knows about names that it does not take. */
+/** Says how a function treats option names that it does not accept, and what its messages advise. */
 export type OptionAdvice = {
-  /** What other libraries call an option, by our name: `{ members: ['peers'] }`. These are refused. */
+  /** Other libraries' names for an option, keyed by our name: `{ members: ['peers'] }`. These names are refused. */
   readonly spellings?: Spellings;
-  /** Options that must not get lost, each with a sentence on what to do instead. Refused, as are their near misses. */
+  /**
+   * Unsupported options that must not be silently ignored, each with a sentence on what to do instead. These options
+   * and their misspellings are refused.
+   */
   readonly instead?: Readonly<Record<string, string>>;
   /**
-   * A sentence for messages about an option. If the function does not take that option, it is never refused, and the
-   * warning has the sentence.
+   * A sentence to add to messages about an option. If the function does not take that option, passing it is never
+   * refused, but causes a warning with the sentence.
    */
   readonly notes?: Readonly<Record<string, string>>;
-  /** Options that an earlier release lacked. It ignored their near misses with a warning, so those are never refused. Default: `addedNames`. */
+  /**
+   * Options that an earlier release lacked. That release only warned of their misspellings, so those are still not
+   * refused. Default: `addedNames`.
+   */
   readonly added?: readonly string[];
-  /** Options that do less than their name suggests. Each gives a warning, which says `when` it is ignored, `unless` another is given. */
+  /**
+   * Options that do less than their name suggests. Each causes a warning, which says `when` it is ignored. There is no
+   * warning if the option named by `unless` is also given.
+   */
   readonly partly?: Readonly<Record<string, { readonly when: string; readonly unless: string }>>;
-  /** What to do instead of giving a function as an argument. Default: await the promise. */
+  /** The advice for a program that passes a callback. Default: await the promise. */
   readonly callback?: string;
 };
 
-/** The most unknown names that one list remembers and warns of. */
+/** The most unknown names that one `OptionNames` caches and warns of. */
 const unknownNamesMax = 64;
 const addedNames: readonly string[] = ['held', 'ifRevision'];
 
 /**
- * The options of a function. An unknown option is refused if it is a near miss or another library's spelling of an option
- * that is not given. Any other gives a process warning, once, because a program may pass one object to several functions.
- * An option whose value is undefined or null counts as not given.
+ * Checks the options of a function. An unknown option is refused if it is a misspelling, or another library's name, of
+ * an option that is not given. Any other unknown option only causes one process warning, because a program may pass the
+ * same object to several functions. An option whose value is undefined or null counts as not given.
  */
 export class OptionNames<Options extends object> {
   readonly #rules: ReadonlyMap<string, ValueRule>;
   readonly #advice: OptionAdvice;
-  /** Unknown names, each with the name that it resembles, so that a second call does not search. */
+  /** Caches, for each unknown name, the valid name that it resembles. */
   readonly #meant = new Map<string, string | null>();
   readonly #warned = new Set<string>();
 
@@ -53,7 +62,7 @@ export class OptionNames<Options extends object> {
   }
 
   /**
-   * Throws `invalid-argument`, or warns. `where` is the name of the function, and `surplus` is the argument behind the
+   * Throws `invalid-argument`, or warns. `where` is the name of the function, and `surplus` is the argument after the
    * options, such as `arguments[3]`.
    */
   check(where: string, options: Options | undefined, surplus?: unknown): void {
@@ -61,17 +70,18 @@ export class OptionNames<Options extends object> {
     if (problem !== null) throw new QuorateError('invalid-argument', problem);
   }
 
-  /** Like `check`, for a function with another class of errors: returns the message, or null. */
+  /** Like `check`, but returns the error message, or null. For functions that throw another class of error. */
   findProblem(where: string, options: Options | undefined, surplus?: unknown): string | null {
     if (surplus !== undefined && surplus !== null) return this.#surplusProblem(where, options, surplus);
-    // `isUrgent && { timeoutMs: 100 }` may be false.
+    // Accept false, so that `isUrgent && { timeoutMs: 100 }` works.
     if (!options) return null;
     return isOptions(options) ? this.#namesProblem(where, '', options) : this.#kindProblem(where, options);
   }
 
   /**
-   * Like `check`, but warns instead of refusing: for `close`, which must close whatever it gets, and for options that
-   * come through a framework. Accepts what a listener of an event gets, such as the name of a signal.
+   * Like `check`, but warns instead of refusing. Use it for `close`, which must close whatever its arguments are, and
+   * for options that come through a framework. The arguments of an event listener, such as a signal's name, cause no
+   * warning.
    */
   checkLeniently(where: string, options: unknown): void {
     if (typeof options !== 'function' && options?.constructor?.name !== 'Object') return;
@@ -79,7 +89,7 @@ export class OptionNames<Options extends object> {
     if (problem !== null) this.#warn(problem, () => problem);
   }
 
-  /** For the list that has this one as the rule of the option `path`. */
+  /** Checks nested options. Called by the `OptionNames` that has this object as the rule for its option `path`. */
   findNestedProblem(where: string, path: string, value: unknown): string | null {
     if (isOptions(value)) return this.#namesProblem(where, `${path}.`, value);
     const problem = `${where}: ${path} must be an object with ${this.#listed()}, got ${kindOf(value)}`;
@@ -118,7 +128,7 @@ export class OptionNames<Options extends object> {
     }
     const meant = this.#meantBy(name);
     if (meant !== null && !this.#rules.has(meant)) {
-      // One object may serve to make a lease and to write with it.
+      // Accept a TTL beside `lease`: a program may use the same object to create a lease and to write with it.
       if (meant === 'ttlSeconds' && this.#rules.has('lease') && options['lease']) return null;
       return `${where} has no option ${path}${name}. ${instead[meant]}`;
     }
@@ -143,7 +153,7 @@ export class OptionNames<Options extends object> {
     return meant;
   }
 
-  /** Warns once of each subject. */
+  /** Emits at most one warning for each `subject`. */
   #warn(subject: string, makeMessage: () => string): void {
     if (this.#warned.has(subject) || this.#warned.size === unknownNamesMax) return;
     this.#warned.add(subject);
@@ -197,7 +207,7 @@ export function isOptions(value: unknown): value is Readonly<Record<string, unkn
   return value.constructor === Object || tagOf(value) === 'Object' || tagOf(value) === 'Module';
 }
 
-/** Says what a value is without its content, which may be a password. */
+/** Describes a value without showing its content, which may be a password. */
 function kindOf(value: unknown): string {
   return typeof value === 'boolean' ? String(value) : describeType(value);
 }

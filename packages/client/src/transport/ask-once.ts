@@ -8,7 +8,7 @@ export type UnaryMethod<Request, Response> = {
   readonly response: Codec<Response>;
 };
 
-/** Sends a request of the client's own, which it can do without. Resolves to null if that fails, for whatever reason. */
+/** Sends a best-effort internal request, without retries. Resolves to null if the request fails for any reason. */
 export async function askOnce<Request, Response>(
   connection: Connection,
   method: UnaryMethod<Request, Response>,
@@ -21,7 +21,7 @@ export async function askOnce<Request, Response>(
   try {
     return result.ok ? method.response.decode(result.body) : null;
   } catch (error) {
-    // Ordinary calls to this endpoint report a malformed answer.
+    // Ignore a malformed answer here. Ordinary calls to this endpoint will report the problem.
     if (error instanceof WireError) return null;
     throw error;
   }

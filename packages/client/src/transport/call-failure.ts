@@ -5,9 +5,10 @@ import { refusalMessage } from './refusal-message.ts';
 import { loginWanted, otherCluster, type TransportFailure, wantsLogin } from './transport-failure.ts';
 
 /**
- * - `read`: it may always be retried.
- * - `write`: it may be retried only if it certainly had no effect.
- * - `session-write`: it may always be retried, because the cluster recognizes duplicates in the client session.
+ * Says when a call may be retried:
+ * - `read`: always.
+ * - `write`: only if it certainly had no effect.
+ * - `session-write`: always, because the cluster deduplicates the writes of a client session.
  */
 export type CallKind = 'read' | 'write' | 'session-write';
 
@@ -25,17 +26,17 @@ export type Advice = 'give-up' | 'next-endpoint' | 'pause' | 'log-in' | 'follow'
 export type CallFailure = { readonly error: QuorateError; readonly advice: Advice };
 
 /**
- * The refusals that hold for every attempt of a write. Any other may come from one member's limits, release or state, before the
- * cluster has looked for the write's first answer.
+ * The errors with which every attempt of a write would be refused. Any other refusal may come from one member's limits,
+ * release or state, before deduplication. Another attempt of the write may then have taken effect.
  */
 export const refusesAllAttempts: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
-  // No member takes such a request.
+  // Every member refuses such a request.
   'key-not-provided',
   'value-provided',
   'lease-provided',
   'invalid-sort-option',
   'duplicate-key',
-  // The state machine answers these, and the client session keeps the answer.
+  // The state machine returns these, and the client session stores the answer for retries.
   'key-not-found',
   'lease-not-found',
   'lease-exists',
@@ -109,7 +110,7 @@ const codeOfMessage: ReadonlyMap<string, QuorateErrorCode> = new Map([
   ['quorate: the value is not a whole number in decimal text', 'not-a-number'],
   ['quorate: the number would be beyond 2^53 - 1', 'overflow'],
   ['quorate: the number would be below min or above max', 'out-of-bounds'],
-  // These limits have the status of overload, but a retry would meet them again.
+  // These limits have the gRPC status of overload, but a retry would hit them again.
   ['quorate: too many sessions are open', 'too-many-sessions'],
   ['quorate: the answer is too large; ask for less with a limit, or for keys only', 'answer-too-large'],
   [
@@ -125,7 +126,7 @@ const codeOfMessage: ReadonlyMap<string, QuorateErrorCode> = new Map([
   ['request timed out, possibly due to previous leader failure', 'deadline-exceeded'],
   ['request timed out, possibly due to connection lost', 'deadline-exceeded'],
   ['request timed out, waiting for the applied index took too long', 'deadline-exceeded'],
-  // Only an embedded member says this, to its own client.
+  // Only an embedded member sends this message, and only to its own client.
   ['the candidacy was closed while the member had no majority', 'cancelled'],
 ]);
 
@@ -134,7 +135,7 @@ const overloadedMessage = 'etcdserver: too many requests';
 
 const outOfOrderMessage = 'quorate: a predecessor of the write has not been executed';
 
-/** The rest of this message is advice, which the error has as its hint. */
+/** The start of a server message. Its remainder is advice, which the error already has as its hint. */
 const versionTooLow = 'quorate: the cluster version is too low';
 
 const codeOfStatus: ReadonlyMap<number, QuorateErrorCode> = new Map<number, QuorateErrorCode>([
@@ -231,12 +232,12 @@ function codeOf(failure: TransportFailure, text: string, responseMaxBytes: numbe
     return text.endsWith(`vs ${responseMaxBytes})`) ? 'response-too-large' : 'request-too-large';
   }
   if (failure.grpcCode === grpcStatus.resourceExhausted) {
-    // These are the words of gRPC for Go, and so of etcd and its proxy.
+    // These messages come from gRPC for Go, which etcd and its proxy use.
     if (/^grpc: (received )?message (after decompression )?larger than max/.test(text))
       return 'request-too-large';
     if (/^(grpc: )?trying to send message larger than max/.test(text)) return 'answer-too-large';
   }
-  // Proxies also answer with 500 when they lose their member, and with 408 at an idle timeout.
+  // Proxies also answer with 500 when they lose their connection to the member, and with 408 at an idle timeout.
   if (!failure.isStated && /^HTTP status (408|500)$/.test(text)) return 'unavailable';
   if (text.startsWith(otherCluster)) return 'wrong-cluster';
   if (text.startsWith(versionTooLow)) return 'cluster-version-too-low';
@@ -246,15 +247,15 @@ function codeOf(failure: TransportFailure, text: string, responseMaxBytes: numbe
 function outcomeOfWrite(failure: TransportFailure, code: QuorateErrorCode): Outcome {
   if (failure.neverSent) return 'none';
   if (failure.statedOutcome !== null) return failure.statedOutcome;
-  // A proxy can refuse the answer after the server has done what it was asked.
+  // Trust a refusal only if the server sent it: a proxy can refuse the answer after the server has executed the write.
   if (failure.isStated && refusals.has(failure.grpcCode)) return 'none';
-  // Servers refuse such requests before they propose them. The same status without the server's message proves nothing:
-  // a connection that ends with ENHANCE_YOUR_CALM has it, too.
+  // A server refuses for overload before it proposes the write. But the status alone, without the server's message,
+  // proves nothing: a connection that ends with ENHANCE_YOUR_CALM gives the same status.
   if (code === 'overloaded') return failure.details === overloadedMessage ? 'none' : 'unknown';
   return code === 'request-too-large' || code === 'database-full' ? 'none' : 'unknown';
 }
 
-/** Decides about another attempt, for a call that may be retried. */
+/** Decides whether and how to retry, for a call that is safe to retry. */
 function adviceFor(code: QuorateErrorCode, failure: TransportFailure): Advice {
   if (code === 'unavailable' || failure.connectionCode !== undefined) return 'next-endpoint';
   if (wantsLogin(failure.details)) return 'log-in';

@@ -1,16 +1,16 @@
 import type { QuorateErrorCode } from '../quorate-error.ts';
 
-/** Why there is no connection to an endpoint. Messages say `reason` after the endpoint "is not available". */
+/** Why there is no connection to an endpoint. Error messages read "ENDPOINT is not available: `reason`". */
 export type ConnectionProblem = { readonly reason: string; readonly code: QuorateErrorCode };
 
 /**
- * How far a connection came before it ended.
+ * How far a connection had got when it ended.
  *
- * - `plain`: nothing has come yet over a connection without TLS.
- * - `handshake`: TLS has not begun yet.
- * - `secured`: TLS has begun, but the member has sent nothing.
+ * - `plain`: the connection has no TLS, and the server has sent nothing.
+ * - `handshake`: the TLS handshake has not completed.
+ * - `secured`: the TLS handshake has completed, but the member has sent nothing.
  * - `challenged`: like `secured`, and the server has asked for the client's certificate.
- * - `greeted`: the member has taken calls.
+ * - `greeted`: the server's HTTP/2 settings have arrived, so the connection has accepted calls.
  */
 export type ConnectionStage = 'plain' | 'handshake' | 'secured' | 'challenged' | 'greeted';
 
@@ -29,7 +29,7 @@ export const speaksTls: ConnectionProblem = {
 };
 export const speaksNoTls: ConnectionProblem = { reason: 'it does not speak TLS', code: 'tls-mismatch' };
 
-/** What it means if the server ends a connection without a word. */
+/** The likely cause, for each stage, if the server closes or resets a connection without giving a reason. */
 const silentEnds: Readonly<Record<ConnectionStage, ConnectionProblem>> = {
   plain: unexplainedEnd,
   handshake: unexplainedEnd,
@@ -51,7 +51,7 @@ const unknownCa: ConnectionProblem = {
   code: 'unknown-authority',
 };
 
-/** By the codes of Node.js and OpenSSL. */
+/** Keyed by the error codes of Node.js and OpenSSL. */
 const problems: ReadonlyMap<string, ConnectionProblem> = new Map([
   ['ECONNREFUSED', { reason: 'connection refused', code: 'unavailable' }],
   ['ENOENT', { reason: 'there is no such socket file', code: 'unavailable' }],
@@ -72,9 +72,9 @@ const problems: ReadonlyMap<string, ConnectionProblem> = new Map([
   ],
 ]);
 
-/** Explains why a connection ended. `error` is null if the server ended it without one. */
+/** Explains why a connection ended. `error` is null if the server closed the connection without an error. */
 export function explainEnd(error: NodeJS.ErrnoException | null, stage: ConnectionStage): ConnectionProblem {
-  // A member that has crashed resets connections, too.
+  // A reset does not suggest a TLS mismatch, because a member that has crashed also resets its connections.
   if (error?.code === 'ECONNRESET' && stage === 'plain') return lost;
   if (error === null || error.code === 'ECONNRESET') return silentEnds[stage];
   const { code = '', message } = error;

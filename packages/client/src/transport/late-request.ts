@@ -12,7 +12,7 @@ const waits = {
 /** What a request on an open connection can wait for. */
 export type RequestWait = keyof typeof waits;
 
-/** The status of a request whose time has ended. It says how far the request came. */
+/** The status of a request that has timed out. Its message says how far the request got. */
 export function lateStatus(timeoutMs: number, wait: RequestWait): CallStatus {
   return localStatus(
     grpcStatus.deadlineExceeded,

@@ -22,7 +22,10 @@ import { inBackground } from '../diagnostics/call-context.ts';
 /** The pauses between attempts to connect. */
 const reconnectPauses: BackoffPolicy = { baseMs: 100, maxMs: 3_000 };
 
-/** A response beyond a lower `responseMaxBytes` ends only its watch, and not the stream that others share. */
+/**
+ * The lowest size limit for a message on a watch stream. If `responseMaxBytes` is lower, a response that exceeds it
+ * then ends only its own watch, and not the stream that other watches share.
+ */
 const watchResponseMaxBytes = 64 * 1024 * 1024;
 
 /**
@@ -42,7 +45,8 @@ export class NetworkConnection implements Connection {
   readonly #renewals = new RenewalBypass(() => new Http2Connection(this.#endpoint, this.#settings));
   #newest: Http2Connection | null = null;
   /**
-   * The number of failed attempts since the last connection, and the earliest time of the next by `performance.now()`.
+   * The number of failed attempts since the last successful connection. `#retryAtMs` is the earliest time for the next
+   * attempt, by `performance.now()`.
    */
   #failures = 0;
   #retryAtMs = 0;
@@ -127,7 +131,7 @@ export class NetworkConnection implements Connection {
   }
 }
 
-/** Resolves to true when `settled` resolves, or to false if the time limit or an aborted signal comes first. */
+/** Resolves to true when `settled` resolves, or to false if the timeout or an aborted signal comes first. */
 function settlesWithin(
   settled: Promise<void>,
   timeoutMs: number,

@@ -2,7 +2,7 @@ import { type ClientCall, type ClientConnection, grpcStatus } from '@quorate/grp
 import type { MessageStream } from './connection.ts';
 import { toFailure, type TransportFailure } from './transport-failure.ts';
 
-/** A stream over the network, which is a call by gRPC. */
+/** A `MessageStream` over the network, implemented as a gRPC call. */
 export class NetworkStream implements MessageStream {
   readonly #call: ClientCall;
   readonly #connection: ClientConnection;
@@ -12,7 +12,7 @@ export class NetworkStream implements MessageStream {
     this.#connection = connection;
   }
 
-  /** Whether flow control holds back something that `send` has taken. */
+  /** Whether flow control is holding back bytes that were passed to `send`. */
   get hasBacklog(): boolean {
     return this.#call.stream.unsentBytes > 0;
   }

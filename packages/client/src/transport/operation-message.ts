@@ -8,11 +8,14 @@ import { answerMarginMs } from './answer-margin.ts';
 import type { OperationAttempt } from './connection.ts';
 
 /**
- * The most operations in a message. If all calls of a client were in one message, then client, leader and followers would
- * wait for each other instead of working at the same time.
+ * The most operations in a message. One message with all calls of a client would prevent pipelining: client, leader and
+ * followers would take turns instead of working in parallel.
  */
 export const operationsMax = 256;
-/** The most bytes of requests in a message. With what surrounds them they stay within the 512 KiB that every member takes. */
+/**
+ * The most bytes of requests in a message. With its envelope, the message stays within the 512 KiB that every member
+ * accepts.
+ */
 export const requestsMaxBytes = 480 * 1024;
 const sequenceMaxBytes = 8;
 
@@ -22,7 +25,7 @@ const noStamp: Partial<SessionStamp> = {};
 export class OperationMessage {
   readonly #operations: Operation[] = [];
   #bytes = 0;
-  /** The shortest of the message. */
+  /** The shortest timeout of the operations in the message. */
   #timeoutMs = Infinity;
   #longestMs = 0;
   #session = 0n;
@@ -34,12 +37,12 @@ export class OperationMessage {
 
   takes({ body, session: stamp, timeoutMs, operation }: OperationAttempt): boolean {
     if (this.isEmpty) return true;
-    // In the message of earlier writes a PUT_MANY would overtake them.
+    // A PUT_MANY starts a new message, because it would overtake earlier writes in the same message.
     if (operation === OperationMethod.PUT_MANY) return false;
     const isFull = this.#operations.length >= operationsMax || this.#bytes + body.length > requestsMaxBytes;
     const isOfOtherSession = stamp !== null && this.#session !== 0n && stamp.session !== this.#session;
-    // The server gives all operations of a message the shortest time. A write that it gives up early is retried, and
-    // then takes a second entry in the log.
+    // The server applies the shortest timeout to all operations of a message. A write that times out early is retried,
+    // and then takes a second entry in the log. So only similar timeouts share a message.
     const hasOtherTime = timeoutMs > 2 * this.#timeoutMs || timeoutMs < this.#longestMs / 2;
     return !isFull && !isOfOtherSession && !hasOtherTime;
   }

@@ -11,8 +11,9 @@ import type { UnaryAttempt, UnaryResult } from './connection.ts';
 const { txn } = kvService.methods;
 
 /**
- * Sends a request outside the stream of operations. A transaction with operations that etcd lacks takes `Operations/Txn`,
- * because etcd's gRPC proxy crashes on them in `KV/Txn`. So does one that compares a count, which etcd would ignore.
+ * Sends a request as a separate call, outside the operation stream. A transaction with operations that etcd lacks goes
+ * to `Operations/Txn`, because etcd's gRPC proxy crashes on those operations in `KV/Txn`. So does a transaction that
+ * compares a count, because etcd would ignore the count.
  */
 export function askInOwnCall(
   connection: { askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> },
@@ -23,7 +24,7 @@ export function askInOwnCall(
   const own = { ...attempt, path: operationsService.methods.txn.path };
   return connection.askAlone(own, token).then((result) => {
     if (result.ok || result.failure.grpcCode !== grpcStatus.unimplemented) return result;
-    // Only Quorate states an outcome. Its earlier releases have these operations in `KV/Txn` alone.
+    // Only Quorate states an outcome. So the server is an earlier release, which has these operations only in `KV/Txn`.
     if (result.failure.statedOutcome === 'none') return connection.askAlone(attempt, token);
     return { ok: false, failure: { ...result.failure, details: `the server ${lacksOwnOperations}` } };
   });
@@ -48,7 +49,7 @@ function isForEtcd(body: Uint8Array): boolean {
     return !has(request, isOwn) && request.compare.every(({ count }) => count === undefined);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    // It is beyond the limits of the decoder, and the member says so.
+    // The request exceeds the decoder's limits. Send it on, so that the member reports the error.
     return false;
   }
 }

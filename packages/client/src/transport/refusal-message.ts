@@ -1,6 +1,6 @@
 import type { QuorateErrorCode } from '../quorate-error.ts';
 
-/** The fields of requests that messages name. Each request has only some of them. */
+/** The request fields that error messages mention. Each request has only some of them. */
 type Subject = {
   readonly revision?: number;
   readonly lease?: bigint;

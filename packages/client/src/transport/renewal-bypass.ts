@@ -4,17 +4,18 @@ import type { Http2Connection } from './http2-connection.ts';
 
 /** Less traffic than this does not explain a late renewal. */
 const bulkMinBytes = 16 * 1024;
-/** A renewal is overdue after this part of its time, and at the latest after so many milliseconds. */
+/** A renewal is overdue after this fraction of its timeout, or after `overdueMaxMs` if that is earlier. */
 const overduePart = 1 / 3;
 const overdueMaxMs = 1_000;
 
 /**
- * Sends the renewals of leases to one endpoint. Nothing overtakes the bytes that a connection has sent already, and on a slow link
- * those can outlast a lease. So an overdue renewal on a busy connection is copied to a second one, which lasts while copies use it.
+ * Sends lease renewals to one endpoint, and works around head-of-line blocking. A renewal cannot overtake the bytes
+ * already written to a connection, and on a slow link those bytes can take longer than the lease's TTL. So an overdue
+ * renewal on a busy connection is copied to a second connection, which stays open while copies use it.
  */
 export class RenewalBypass {
   readonly #connect: () => Http2Connection;
-  /** The traffic of each connection that is known to have arrived, because a later renewal was answered. */
+  /** For each connection, the bytes that are known to have arrived, because a renewal sent after them was answered. */
   readonly #arrivedBytes = new WeakMap<Http2Connection, number>();
   #second: Http2Connection | null = null;
   #copies = 0;
@@ -23,7 +24,10 @@ export class RenewalBypass {
     this.#connect = connect;
   }
 
-  /** Resolves to the result on `main`, unless a copy succeeds before. So closing `main` also ends the second connection. */
+  /**
+   * Resolves to the result on `main`, unless a copy succeeds first. So closing `main` ends the renewals, which also
+   * closes the second connection.
+   */
   async ask(main: Http2Connection, attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
     const { promise, resolve, reject } = Promise.withResolvers<UnaryResult>();
     const { trafficBytes } = main;
@@ -50,7 +54,7 @@ export class RenewalBypass {
     }
   }
 
-  /** Resolves to null if there is no second connection. */
+  /** Resolves to null if the second connection cannot be opened. */
   async #askSecond(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult | null> {
     const second = (this.#second ??= this.#connect());
     await second.settled;

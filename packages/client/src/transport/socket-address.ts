@@ -3,7 +3,10 @@ import type { Endpoint } from './endpoint.ts';
 
 type SocketAddress = { readonly path: string } | { readonly host: string; readonly port: number };
 
-/** Calls `connect` with the options that `net.connect` or `tls.connect` needs for an endpoint. It must connect before it returns. */
+/**
+ * Calls `connect` with the options that `net.connect` or `tls.connect` needs for an endpoint. The callback must start
+ * connecting before it returns.
+ */
 export function withAddress<Result>(endpoint: Endpoint, connect: (address: SocketAddress) => Result): Result {
   const { path, host, ip = host, port } = endpoint;
   return unmocked(() =>

@@ -12,9 +12,10 @@ const greeting = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
 const settingsFrameType = 4;
 
 /**
- * Finds out why a server has ended a connection without a word, by greeting it the other way: with TLS if the endpoint has none,
- * and without if it has. A member answers that, and a proxy without a member does not. The probe sends no request and no
- * credentials, so it need not verify the server.
+ * Finds out whether a TLS mismatch is why a server closed a connection without giving a reason. The probe connects the
+ * opposite way: with TLS if the endpoint has none, and otherwise without. A member with the opposite setting answers,
+ * whereas a proxy whose member is down does not. The probe sends no request and no credentials, so it need not verify
+ * the server.
  */
 export class TlsProbe {
   /** Resolves within two seconds: to the mismatch, or to null if there is no evidence of one. */

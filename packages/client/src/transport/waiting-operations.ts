@@ -1,9 +1,9 @@
 import type { OperationAttempt, UnaryResult } from './connection.ts';
 
-/** A class, because it waits for an answer: see `PreparedCall`. */
+/** An operation that waits for its result. For why this is a class, see `PreparedCall`. */
 export class WaitingOperation {
   readonly attempt: OperationAttempt;
-  /** When it is given up, by the clock of its stream. */
+  /** When the operation times out, by the clock of its stream. */
   readonly endMs: number;
   readonly resolve: (result: UnaryResult | Promise<UnaryResult>) => void;
 
@@ -14,20 +14,21 @@ export class WaitingOperation {
   }
 }
 
-/** After so many results, the memory for them is given back. */
+/** The number of finished operations at the front of the list from which the list may be compacted. */
 const finishedMax = 1024;
 
 /**
- * The operations of a stream that have no result yet. Their ids count them from 1.
+ * The operations of a stream that have no result yet. Their ids are consecutive, starting at 1.
  *
- * A Map would serve as well, but V8 links each table that a Map has outgrown to the next one. Such tables are garbage that
- * keeps all later operations alive until the next full collection, which took a third of a busy client's time.
+ * This is an array instead of a Map, because V8 links each table that a Map has outgrown to the next table. Such tables
+ * are garbage that keeps all later operations alive until the next full collection, which took a third of a busy
+ * client's time.
  */
 export class WaitingOperations {
-  /** Null for those that have their results. */
+  /** Null for each operation that has finished. */
   #list: (WaitingOperation | null)[] = [];
   #firstId = 1;
-  /** Everything before this index in the list has its result. */
+  /** All operations before this index in the list have finished. */
   #finished = 0;
   #size = 0;
 
@@ -41,12 +42,12 @@ export class WaitingOperations {
     return this.#firstId + this.#list.push(operation) - 1;
   }
 
-  /** Returns null if it has its result. */
+  /** Returns null if the operation has finished. */
   get(id: number): WaitingOperation | null {
     return this.#list[id - this.#firstId] ?? null;
   }
 
-  /** Removes an operation. Returns null if it has its result. */
+  /** Removes and returns an operation. Returns null if the operation has already finished. */
   take(id: number): WaitingOperation | null {
     const operation = this.get(id);
     if (operation === null) return null;
@@ -57,14 +58,14 @@ export class WaitingOperations {
     return operation;
   }
 
-  /** The ids of those that wait for longer than until `nowMs`. */
+  /** The ids of the operations that have timed out by `nowMs`. */
   late(nowMs: number): readonly number[] {
     return this.#list.flatMap((operation, at) =>
       operation !== null && operation.endMs <= nowMs ? [this.#firstId + at] : [],
     );
   }
 
-  /** When the first one is given up, or Infinity. */
+  /** The earliest time at which an operation times out, or Infinity. */
   get nextEndMs(): number {
     return this.#list.reduce((next, operation) => Math.min(next, operation?.endMs ?? Infinity), Infinity);
   }

@@ -3,22 +3,23 @@ import type { QuorateError } from '../quorate-error.ts';
 import { type Deadline, type Settle, Wait, WaitTimer } from './wait.ts';
 
 /**
- * How a call has ended, as far as that says something about the queues.
+ * How a call has ended, as far as that matters to the queues.
  *
- * - `answered`: the cluster has answered it, also if that was a refusal.
- * - `timed-out`: it was sent, and got no answer in time.
- * - `unserved`: it was not sent, was cancelled, or met an outage.
+ * - `answered`: the cluster answered the call, even if with a refusal.
+ * - `timed-out`: the call was sent, and got no answer in time.
+ * - `unserved`: the call was not sent, was cancelled, or failed in an outage.
  */
 export type CallEnd = 'answered' | 'timed-out' | 'unserved';
 
 /**
- * The calls that wait in one queue. Above its capacity, a queue that only lets calls expire serves each one just before its
- * deadline, so none succeeds. This one keeps its rate by two rules:
+ * A queue of waiting calls, with load shedding. Under overload, a queue that only lets calls expire releases each call
+ * just before its deadline, so no call succeeds. This queue keeps its throughput by two rules:
  *
- * - A call goes on only with enough time left to get its answer.
- * - If calls go on coming after one was too late, all wait for half of their time at most, until the queue is empty and none has
- *   been late for that long. So a burst is served as far as it can be, and a lasting overload leaves time for retries. If calls
- *   were late only before the queue moved, as in a stall, those that wait already keep their time.
+ * - A call is released only if it has enough time left to get its answer.
+ * - After a call was too late, new calls wait for at most half of their timeout. The limit is lifted when the queue is
+ *   empty and no call has been late for half a timeout. So a burst is served as far as possible, and a lasting overload
+ *   leaves time for retries. Once new calls arrive, the limit also applies to the calls that were already waiting,
+ *   unless calls were late only before the queue moved, as in a stall.
  *
  * No call is refused as it enters, because a program that retries in a loop would then block its own event loop.
  */
@@ -27,13 +28,13 @@ export class AdmissionQueue {
   readonly #lateError: () => QuorateError;
   readonly #waits = new Set<Wait>();
   #timer: WaitTimer | null = null;
-  /** How long the latest call took after its wait. 0 until a call is answered while others wait. */
+  /** How long the latest call took after its wait. 0 until a call is answered while other calls are waiting. */
   #serviceMs = 0;
   /** When a call was last too late. */
   #lateMs = -Infinity;
-  /** Whether the queue had moved by then. */
+  /** Whether the queue was moving at `#lateMs`: a service time had been measured. */
   #wasMoving = false;
-  /** Whether calls have gone on coming after one was too late in a moving queue. */
+  /** Whether new calls have arrived after a call was too late in a moving queue. */
   #isOverloaded = false;
 
   /** `lateError` has the code `deadline-exceeded` and the outcome `none`. */
@@ -50,7 +51,7 @@ export class AdmissionQueue {
     return this.#waits.size === 0 ? undefined : this.#waits.values().next().value;
   }
 
-  /** `settle` is called amid a change of the queue, so it must not make a call at once. */
+  /** `settle` is called while the queue is being changed, so it must not make a call synchronously. */
   add(deadline: Deadline, settle: Settle): Wait {
     if (this.#waits.size === 0 && this.#clock.nowMs() - this.#lateMs > deadline.timeoutMs / 2) {
       this.#serviceMs = 0;
@@ -64,20 +65,23 @@ export class AdmissionQueue {
     return new Wait(this.#waits, deadline, this.#timer, settle);
   }
 
-  /** Ends a wait whose turn has come. Returns false if the call is refused instead. */
+  /** Ends a wait whose turn has come. Returns false if the call is refused because it has too little time left. */
   release(wait: Wait, nowMs: number): boolean {
     const isInTime = nowMs < this.#latestMs(wait);
     wait.end(isInTime ? null : this.#late());
     return isInTime;
   }
 
-  /** Notes the end of a call that the others waited for. It took `serviceMs` after its own wait, or 0 if that is unknown. */
+  /**
+   * Notes the end of a call that the queued calls were waiting for. `serviceMs` is how long the call took after its own
+   * wait, or 0 if that is unknown.
+   */
   noteEnd(end: CallEnd, serviceMs: number): void {
     if (end === 'timed-out') this.#noteLate();
     else if (end === 'answered' && serviceMs > 0) this.#serviceMs = serviceMs;
   }
 
-  /** Until the next measurement, an answer is taken to need all the time that a call can have. */
+  /** Assumes, until the next measurement, that an answer needs as much time as a call can have. */
   expectSlowAnswers(): void {
     this.#serviceMs = Infinity;
   }
@@ -97,8 +101,9 @@ export class AdmissionQueue {
   }
 
   /**
-   * The last moment at which a call may go on. Without a measurement it loses the last fifth of its time, in which no retry begins
-   * either. A slow answer may have met a stall that is over, so it costs no call the first half, or in an overload the first tenth.
+   * The latest time at which a call may be released. Without a measured service time, a call needs the last fifth of
+   * its timeout, in which no retry would begin either. A long service time may be due to a stall that is over. So it
+   * never cuts a call's wait below half of the timeout or, in an overload, below a tenth.
    */
   #latestMs({ deadlineMs, timeoutMs, dueMs }: Wait): number {
     const neededMs = 1.1 * this.#serviceMs || timeoutMs / 5;

@@ -2,13 +2,16 @@ import type { Clock } from '../clock.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { cancelled, type QuorateError } from '../quorate-error.ts';
 
-/** When the time of a call ends, and how long it is. */
+/** A call's deadline, and the timeout from which the deadline was computed. */
 export type Deadline = { readonly deadlineMs: number; readonly timeoutMs: number };
 
-/** Gets nothing if the call may go on, and else a promise that is rejected with its error. */
+/** Called without an argument if the call may proceed, and otherwise with a promise that is rejected with the error. */
 export type Settle = (failure?: Promise<never>) => void;
 
-/** One timer for waits that end in the same millisecond, as those of a burst do. It ends with the last of them. */
+/**
+ * One timer for all waits that expire in the same millisecond, as those of a burst do. The timer is cancelled when the
+ * last of its waits has ended.
+ */
 export class WaitTimer {
   readonly dueMs: number;
   readonly #waits: Wait[] = [];
@@ -38,7 +41,7 @@ export class WaitTimer {
   }
 }
 
-/** The wait of a call in a queue. A class: see `PreparedCall`. */
+/** The wait of a call in a queue. For why this is a class, see `PreparedCall`. */
 export class Wait {
   readonly deadlineMs: number;
   readonly timeoutMs: number;
@@ -57,7 +60,7 @@ export class Wait {
     timer.add(this);
   }
 
-  /** When it ends at the latest. */
+  /** When the wait expires, unless it has ended earlier. */
   get dueMs(): number {
     return this.#timer.dueMs;
   }
@@ -68,7 +71,7 @@ export class Wait {
 
   endWith(signal: AbortSignal): void {
     if (signal.aborted) return this.end(cancelled(signal, 'none'));
-    // One signal with the listeners of many calls would warn of a leak.
+    // Use a separate signal, because Node.js warns of a leak if many calls listen to the same signal.
     this.#linked = new LinkedSignal(signal);
     this.#linked.signal.addEventListener('abort', () => this.end(cancelled(signal, 'none')));
   }
