@@ -10,7 +10,10 @@ const sampleMs = 120;
 const sampleWrites = 4;
 /** Writes at the start of a sample do not count, because the cluster still works on the other path's writes. */
 const settlingMs = 40;
-/** The time and the writes before the first trial. Both grow by `growth` with each trial, up to `spacingMax` times these. */
+/**
+ * After `intervalMinWrites` writes, the first trial begins at the next multiple of `intervalMinMs`. With each trial,
+ * both grow by the factor `growth`, up to `spacingMax` times these values.
+ */
 const intervalMinMs = 250;
 const intervalMinWrites = 8;
 const growth = 4;

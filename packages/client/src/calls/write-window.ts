@@ -49,7 +49,10 @@ export class WriteWindow {
   #isLimiting = false;
   #halvedMs = -Infinity;
   #answeredMs = -Infinity;
-  /** When a write showed that nothing had been answered for half of the timeout. The writes then in flight have met a stall. */
+  /**
+   * When a stall was last detected: no write had been answered for half of the timeout. The writes that were in flight
+   * then were delayed by the stall.
+   */
   #stalledMs = -Infinity;
   /** When the limit was last set. The limit is lifted two timeouts later. */
   #resizedMs = 0;

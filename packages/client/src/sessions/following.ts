@@ -1,5 +1,5 @@
-// When a write may be sent while earlier writes to its keys are unfinished. The rules hold for first attempts, retries and
-// hedged copies alike.
+// The rules for pipelining: when a write may be sent while earlier writes to its keys are unfinished. The rules hold
+// for first attempts, retries and hedged copies alike.
 import type { WriteId } from './client-session.ts';
 import type { Destination, WriteTicket } from './write-ticket.ts';
 

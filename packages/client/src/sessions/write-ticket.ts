@@ -33,10 +33,10 @@ export class KeyLink {
 /**
  * The state of a write. Later writes to its keys may follow it unless it is `unsent`.
  *
- * - `unsent`: it waits for earlier writes, a slot, a connection or its retry, or is with the voters of a nilext write. So is
- *   one whose attempt is bound to be refused.
- * - `batched`: it is in the batch of puts that leaves at the end of this iteration.
- * - `sent`: an attempt is under way.
+ * - `unsent`: the write waits for earlier writes, a slot, a connection or its retry. A nilext write that has gone to
+ *   the voters also counts as unsent, and so does a write whose attempt is bound to be refused.
+ * - `batched`: the write is in the batch of puts that is sent at the end of this iteration of the event loop.
+ * - `sent`: an attempt is in flight.
  *
  * The transitions are `unsent` to `batched` or `sent`, `batched` to `sent`, `sent` to `sent` by a hedged copy, and both
  * back to `unsent`. A ticket can end in any state.

@@ -126,8 +126,8 @@ export class LocalQueues {
   }
 
   /**
-   * Waits until the entry is the first, as long as its queues move. Resolves to false if they have stood still for `timeoutMs`,
-   * as in an outage. Rejects with `client-overloaded`, `cancelled` or `client-closed`.
+   * Waits until the entry is the first in all its queues. Resolves to false if those queues make no progress for
+   * `timeoutMs`, as in an outage. Rejects with `client-overloaded`, `cancelled` or `client-closed`.
    */
   async reach(
     caller: Caller,

@@ -1,8 +1,9 @@
 /**
  * Finds the fields that a write with `store: 'output'` loses because a `toJSON` leaves them out or masks them.
  *
- * It takes two steps. When a value is serialized, `findHiddenFields` compares it with its JSON. When the schema has parsed the
- * text to store, `warnOfLostFields` drops the fields that the schema has rebuilt. Private fields and getters are not seen.
+ * The check has two steps. `findHiddenFields` compares a value with its JSON during serialization. After the schema has
+ * parsed that JSON, `warnOfLostFields` warns of each hidden field that the schema has not rebuilt. Private fields and
+ * getters are not checked.
  */
 import { isDate } from 'node:util/types';
 import { tagOf } from '@quorate/protocol/internal/realms';

@@ -1,4 +1,7 @@
-/** Compares and edits parsed JSON. Standard Schema cannot be inspected, so only its inputs and outputs show what a schema does. */
+/**
+ * Compares and edits parsed JSON. A Standard Schema cannot be inspected, so only its inputs and outputs show what it
+ * does.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { tagOf } from '@quorate/protocol/internal/realms';
 
