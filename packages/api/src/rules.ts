@@ -2,12 +2,13 @@
 export type AccessRule = {
   readonly needs: 'nothing' | 'login' | 'root';
   /**
-   * What the member must know of the latest changes of users and permissions before it decides.
+   * How current the member's users and permissions must be before it decides.
    *
-   * - `anything`: it may be behind. Such a method works without a leader.
-   * - `start`: it must have caught up once since it started. Before that it may not even know that users must log in.
-   *   If it knows that, and has no leader, its own users decide. It also catches up before it refuses a caller without a name.
-   * - `latest`: it catches up for each call.
+   * - `anything`: they may be stale. Such a method works without a leader.
+   * - `start`: the member must have caught up once since it started. Before that, it may not even know that
+   *   authentication is enabled. If it does know that and has no leader, it uses its local user table. It also catches
+   *   up before it refuses an anonymous caller.
+   * - `latest`: the member catches up for each call.
    */
   readonly knowing: 'anything' | 'start' | 'latest';
   /** A client certificate is enough even if no user has its name. Health checks have such certificates. */
@@ -22,38 +23,47 @@ export type AccessRule = {
 export const anybody: AccessRule = { needs: 'nothing', knowing: 'anything' };
 /** Every user, but only for keys that the user's roles permit. The state machine checks that when it reads or writes. */
 export const user: AccessRule = { needs: 'login', knowing: 'start' };
-/** What every user may learn about a member, also when there is no leader. */
+/** Every user, even when there is no leader. For methods that describe a member. */
 export const userAnytime: AccessRule = { needs: 'login', knowing: 'anything' };
 export const root: AccessRule = { needs: 'root', knowing: 'latest' };
-/** Reads everything that the member has, also when the majority is lost. */
+/** Root, even when the majority is lost. For methods that read all of the member's data. */
 export const rootWithoutLeader: AccessRule = { needs: 'root', knowing: 'start' };
 
-/** What the pipeline must know of a method. The rules are etcd's, where it has the method. */
+/** What the pipeline must know about a method. For a method that etcd has, the rules are etcd's. */
 export type Rules = {
   readonly access: AccessRule;
   /**
-   * The audit log of changes leaves out a call that `reads`, unless it is refused. Such a call only reads, keeps something
-   * alive, or carries operations with a line each. One that `discloses` reads what operators want to hear of.
+   * Decides whether a call appears in the audit log when only changes are audited. A call that `reads` is left out
+   * unless it is refused. Such a call only reads, keeps something alive, or carries operations that are audited
+   * individually. A call that `discloses` is recorded, because it reads sensitive data.
    */
   readonly effect: 'reads' | 'discloses' | 'changes';
-  /** A learner may lag for long. `serves-serializable`: it serves a request whose field `serializable` is true. */
+  /**
+   * Whether a learner, which may lag far behind, serves the method. `serves-serializable`: only requests whose field
+   * `serializable` is true.
+   */
   readonly learner: 'serves' | 'serves-serializable' | 'refuses';
-  /** What a member does whose data is in doubt, during the alarm CORRUPT or STALE. */
+  /** Whether a member serves the method while its data is in doubt, during a CORRUPT or STALE alarm. */
   readonly corrupt: 'serves' | 'refuses';
   /** What a member does before it is ready for the first time. See `ReadyGate`. */
   readonly starting: 'serves' | 'serves-without-leader' | 'waits' | 'waits-also-in-elections';
   /** The limit that a call counts against. `waiting` is for calls that end only when another client acts. */
   readonly pool: 'calls' | 'waiting' | 'streams';
   /**
-   * What a member does if a call takes long. It is `expected` of one that waits for another client, hashes a password, or goes
-   * through all data. A stream is never logged, but the operations on it are.
+   * Whether a slow call is logged. Slowness is `expected` of a call that waits for another client, hashes a password,
+   * or scans all data. A stream is never logged, but the operations on it are.
    */
   readonly slowness: 'logged' | 'expected';
-  /** The label `type` of `etcd_server_request_duration_seconds`. Null: only the metrics `grpc_server_*` have the method. */
+  /**
+   * The `type` label of `etcd_server_request_duration_seconds`. If null, the method appears only in the `grpc_server_*`
+   * metrics.
+   */
   readonly metric: string | null;
 };
 
-/** The rules of most methods that read keys or leases. A declaration starts from such a set, and names what differs. */
+/**
+ * The rules of most methods that read keys or leases. A declaration spreads such a preset and overrides what differs.
+ */
 export const readsData: Rules & { readonly pool: 'calls' } = {
   access: user,
   effect: 'reads',
@@ -72,7 +82,7 @@ export const administers: typeof readsData = {
   corrupt: 'serves',
   slowness: 'expected',
 };
-/** Tells about a member in whatever state it is. */
+/** For methods that describe a member, whatever state it is in. */
 export const describesMember: typeof readsData = {
   ...readsData,
   access: userAnytime,

@@ -20,9 +20,9 @@ export type SimulatedApiOptions = {
   readonly version: string;
   readonly tickMs: number;
   readonly electionTimeoutMs: number;
-  /** Default: that of the server. */
+  /** Default: the server's default. */
   readonly watchProgressIntervalMs?: number | undefined;
-  /** Default: that of the server. */
+  /** Default: the server's default. */
   readonly requestMaxBytes?: number | undefined;
 };
 
@@ -31,8 +31,8 @@ const watchProgressIntervalMs = 10 * 60 * 1000;
 const tokenTtlMs = 5 * 60 * 1000;
 
 /**
- * Starts the API of a member on a simulated host, and publishes the member. It has the defaults of the server, but no
- * diagnosis, reports and audit log. It uses only the given clock, and ends with it.
+ * Starts the API of a member on a simulated host, and publishes the member. The API has the server's defaults, but no
+ * diagnosis, reports or audit log. It uses only the given clock, and stops when that clock does.
  */
 export function startSimulatedApi(
   options: SimulatedApiOptions,

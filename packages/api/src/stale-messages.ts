@@ -8,7 +8,7 @@ export function isStale(store: Pick<Store, 'alarms'>): boolean {
   return store.alarms().some(({ alarm }) => alarm === AlarmType.STALE);
 }
 
-/** The explanation of each alarm STALE that is raised. */
+/** The explanation of each STALE alarm that is raised. */
 export function staleMessages(store: Pick<Store, 'alarms'> & ClusterTablesOwner): readonly string[] {
   if (!isStale(store)) return [];
   return standingStaleReports(store).map(({ description }) => staleMessage(description));

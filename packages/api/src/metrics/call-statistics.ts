@@ -15,9 +15,9 @@ export type MethodCount = {
   started: number;
   /** The number of calls that ended, by status. */
   readonly handled: Map<StatusName | 'ok', number>;
-  /** Their durations, in seconds. */
+  /** The durations of the calls that ended, in seconds. */
   readonly durations: { readonly succeeded: Histogram; readonly failed: Histogram };
-  /** Those of all requests of the same sort, if it reads or writes keys: `CallStatistics.reads` or `writes`. */
+  /** `CallStatistics.reads` or `writes` if the method reads or writes keys. All such methods share that histogram. */
   readonly total: Histogram | null;
   /** Sizes of the messages, without the overhead of the transport. */
   receivedBytes: number;
@@ -39,14 +39,12 @@ export const writingTypes: ReadonlySet<string | null> = new Set(['Put', 'DeleteR
  */
 export class CallStatistics {
   readonly #counts = new Map<Method<never>, MethodCount>();
-  /**
-   * How long it took to answer requests that write or read keys, in seconds. Those that fail do not count.
-   */
+  /** The latency of successful requests that write or read keys, in seconds. */
   readonly writes = new Histogram(fineDurationBounds);
   readonly reads = new Histogram(fineDurationBounds);
   readonly health = new HealthCounts();
 
-  /** Returns the counters of a method. The object stays the same. */
+  /** Returns the counters of a method, always as the same object. */
   of(method: Method<never>): MethodCount {
     const known = this.#counts.get(method);
     if (known !== undefined) return known;
@@ -72,7 +70,7 @@ export class CallStatistics {
   }
 }
 
-/** Counts calls that have ended alike. */
+/** Counts `calls` calls that ended with the same status and duration. */
 export function countEnd(
   count: MethodCount,
   status: StatusName | 'ok',

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
 /**
- * Counts values in buckets, like a histogram of Prometheus. It is used for every request: `prom-client` takes
- * microseconds for each value, and this a few comparisons.
+ * Counts values in buckets, like a Prometheus histogram. It replaces `prom-client` because it runs for every request:
+ * `prom-client` takes microseconds per value, and this class takes a few comparisons.
  */
 export class Histogram {
   /** Upper bounds, ascending. */
@@ -24,12 +24,12 @@ export class Histogram {
     return this.#counts.reduce((total, count) => total + count, 0);
   }
 
-  /** The number of values in each bucket, and last that of the values above all bounds. */
+  /** The number of values in each bucket. The last element counts the values above all bounds. */
   get counts(): readonly number[] {
     return this.#counts;
   }
 
-  /** Counts a value, or several that are the same. */
+  /** Counts a value `times` times. */
   observe(value: number, times = 1): void {
     let low = 0;
     let high = this.bounds.length;
@@ -56,8 +56,8 @@ export function doublings(first: number, length: number): readonly number[] {
 }
 
 /**
- * Bounds for durations in seconds, from 50 microseconds to 11 seconds. Two of them double, so that quantiles are exact
- * enough to show. They include `doublings(0.001, 14)`, the buckets of metrics.
+ * Bounds for durations in seconds, from 62.5 microseconds to 11.6 seconds. They double every two steps, so that
+ * quantiles are precise enough to show. They include `doublings(0.001, 14)`, the buckets of the exported metrics.
  */
 export const fineDurationBounds: readonly number[] = Array.from(
   { length: 36 },

@@ -17,25 +17,24 @@ export type AccessControlOptions = {
   readonly certifiedNameOf: (connection: IncomingCall['connection']) => string | null;
 };
 
-/** The part of a call that says who calls. */
+/** The part of a call that identifies the caller. */
 type Caller = Pick<IncomingCall, 'metadata' | 'connection' | 'login'>;
 
 /** `token` is null if the stream has none, or if it has expired. */
 type OpenStream = { readonly rule: AccessRule; token: string | null };
 
-/** Somebody who is known by a client certificate. There may be no user of that name. */
+/** A caller who is identified by a client certificate. A user of that name need not exist. */
 type CertifiedAuthor = Author & { readonly isCertified: true };
 
-/** How often the tokens of open streams are looked at again. */
+/** How often the tokens of open streams are verified again. */
 const sweepIntervalMs = 5_000;
 
 /**
  * Decides who may call which method, for every way into the member: gRPC, JSON, Quorate's own protocol, and clients in
- * the same process. Which keys a user may read and write is decided by the state machine, in whose log the permissions
- * are.
+ * the same process. The state machine, which holds the permissions, decides which keys a user may read and write.
  *
- * This member may not have applied the latest permissions yet, so it catches up before it refuses a user, or a caller
- * without a name. Methods whose rule says `knowing: 'anything'` refuse the latter at once.
+ * This member may not have applied the latest permissions yet, so it catches up before it refuses a user or an
+ * anonymous caller. Methods whose rule says `knowing: 'anything'` refuse an anonymous caller at once.
  */
 export class AccessControl {
   readonly #options: AccessControlOptions;
@@ -48,7 +47,7 @@ export class AccessControl {
   constructor(options: AccessControlOptions) {
     this.#options = options;
     this.#unsubscribe = options.member.store.auth.onChange(() => {
-      // The state machine is in the middle of a command.
+      // Defer the check, because the state machine is in the middle of a command.
       void Promise.resolve().then(() => this.#endForbidden());
     });
   }
@@ -58,14 +57,14 @@ export class AccessControl {
     this.#hasCaughtUp = true;
   }
 
-  /** Whether nobody has to log in for this method, as far as this member knows. Then `identify` and `authorize` do nothing. */
+  /** Whether this method needs no login, as far as this member knows. If so, `identify` and `authorize` do nothing. */
   isOpen({ needs, knowing }: AccessRule): boolean {
     return needs === 'nothing' || (!this.#isEnabled && this.#hasCaughtUp && knowing !== 'latest');
   }
 
   /**
-   * Finds out who makes a call, and sets its `author` unless nobody has to log in for it. Rejects with an ApiError if the
-   * caller has no valid token or certificate. `call` limits the time.
+   * Authenticates a caller and sets its `author`, unless the method needs no login. Rejects with an ApiError if the
+   * caller has no valid token or certificate. `call` supplies the deadline.
    */
   async identify(
     rule: AccessRule,
@@ -73,17 +72,18 @@ export class AccessControl {
     call: Call,
   ): Promise<void> {
     if (rule.needs === 'nothing') return;
-    // A member that was restarted without a majority never catches up. If it asks for logins, it goes by the users that it has.
+    // A member that was restarted without a majority never catches up. If authentication is enabled, it falls back on
+    // its local user table.
     if (rule.knowing === 'start' && !this.#hasCaughtUp && this.#isEnabled) await this.#tryToCatchUp(call);
-    // A caller without a name must not be refused if authentication has just been turned off.
+    // An anonymous caller must not be refused if authentication has just been turned off.
     const isInDoubt = this.#isEnabled ? this.#isAnonymous(caller) : !this.#hasCaughtUp;
     if (rule.knowing === 'latest' || (rule.knowing === 'start' && isInDoubt)) await this.#catchUp(call);
     if (this.#isEnabled) caller.author = await this.#authorOf(rule, caller, call);
   }
 
   /**
-   * Whether a call was refused, without effect, because this member learned only during the call that users must log in.
-   * Its caller has then not been identified.
+   * Whether a call was refused, without effect, because this member learned only during the call that authentication is
+   * enabled. The caller has not been identified in that case.
    */
   hasMissedLogin(author: Author | undefined, error: unknown): boolean {
     return author === undefined && error instanceof StoreError && error.code === 'auth-revision-old';
@@ -94,9 +94,7 @@ export class AccessControl {
     await catchUpBeforeRefusal(this.#options.member, call, () => this.#check(rule, author));
   }
 
-  /**
-   * Does the same for a stream, and ends it when its user may no longer have it, until `forget` is called.
-   */
+  /** Like `authorize`, for a stream. Until `forget` is called, it also ends the stream if its user loses access. */
   async authorizeStream(rule: AccessRule, context: StreamContext): Promise<void> {
     await this.authorize(rule, context.author, context.call());
     this.#streams.set(context, { rule, token: tokenOf(context) });
@@ -146,7 +144,7 @@ export class AccessControl {
     // The key for tokens, or the user, may be newer than the latest command that this member has applied.
     if (claims === null ? !hadKey : claims.revision > auth.revision) {
       if (rule.knowing !== 'anything') await this.#catchUp(call);
-      // The client then logs in here, where this member's own users decide.
+      // The client then logs in again at this member, which checks the password against its local user table.
       else if (!(await tryToCatchUp(member, call))) throw authFailure('invalid-token');
       claims ??= await tokens.verify(token);
     }
@@ -167,7 +165,7 @@ export class AccessControl {
         this.#check(rule, context.author);
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
-        // Clients open the stream again, and learn then what they may no longer do.
+        // Clients reopen the stream, and learn then which permission they have lost.
         context.fail(authFailure('login-ended'));
       }
     }

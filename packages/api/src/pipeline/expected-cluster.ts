@@ -7,8 +7,8 @@ import type { Member } from '../member.ts';
 const sourcesMax = 16;
 
 /**
- * Refuses a call whose metadata `quorate-cluster` has the id of another cluster, or whose `quorate-history` has that of another
- * timeline of this cluster. Clients parse the message, and decide by it whether this timeline has succeeded theirs.
+ * Refuses a call whose metadata `quorate-cluster` names another cluster, or whose `quorate-history` names another
+ * timeline of this cluster. Clients parse the error message to decide whether this timeline is a successor of theirs.
  */
 export function checkExpectedCluster(member: Member, caller: Pick<IncomingCall, 'metadata'>): void {
   const cluster = caller.metadata('quorate-cluster');
@@ -21,11 +21,12 @@ export function checkExpectedCluster(member: Member, caller: Pick<IncomingCall, 
   checkId('quorate-cluster', cluster, 'a cluster id');
   if (namesTimeline) checkId(historyIdKey, history, '0 or a history id');
   if (isSameCluster && historyId === undefined) {
-    // It may only lag behind. But a second bootstrap has no id at first either, and would take the write.
+    // The member may only be lagging. But a cluster that was bootstrapped a second time has no history id at first
+    // either, and would accept the write.
     const message = `quorate: the member knows no history id, and the request is for history ${history}; it is starting or catching up, or belongs to another history with a cluster version below 5`;
     throw new ApiError('unavailable', message, 'none');
   }
-  // Clients that do not ask for the history id cannot parse a message with it.
+  // Clients that do not ask for the history id cannot parse a message that contains it.
   const own = describe(clusterId.toString(16), history === null ? undefined : historyId?.toString(16));
   const expected = describe(cluster, namesTimeline ? history : undefined);
   const origin = describeOrigin(member.restoredFrom ?? null, isSameCluster, leader !== null);
@@ -50,8 +51,8 @@ function describeOrigin(
 ): string {
   if (sources === null)
     return isSameCluster ? '; the cluster was bootstrapped twice, as when it starts without its data' : '';
-  // Nothing tells which of two equal restores is the later one. A member that was left over from the first has no leader, and
-  // must not draw clients to itself, because they never return.
+  // Two restores of the same backup cannot be ordered. A member that is left over from the first restore has no leader,
+  // and must not attract clients, because they would never switch back.
   if (isSameCluster && !hasLeader) return '; it is of another restore, and has no leader';
   const ids = sources.slice(0, sourcesMax).map((id) => id.toString(16));
   return ids.length === 0 ? '; it was restored' : `; it was restored from ${ids.join(', ')}`;

@@ -14,14 +14,14 @@ export type LeaderlessStreamsOptions = {
 const electionTimeoutsMax = 3;
 
 /**
- * Ends streams so that their clients try another member: those with the metadata `hasleader: true` when there has been no
- * leader for three election timeouts, and all that carry data when the member's disk hangs.
+ * Ends streams so that their clients try another member. Streams with the metadata `hasleader: true` end when there has
+ * been no leader for three election timeouts. All streams that carry data end when the member's disk hangs.
  */
 export class LeaderlessStreams {
   readonly #options: LeaderlessStreamsOptions;
   readonly #open = new Map<StreamContext, { readonly carriesData: boolean }>();
   #timer: Timer | null = null;
-  /** The number of successive checks that found no leader. There is one each election timeout. */
+  /** The number of consecutive checks that found no leader. A check runs once per election timeout. */
   #timeouts = 0;
 
   constructor(options: LeaderlessStreamsOptions) {

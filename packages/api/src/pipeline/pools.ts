@@ -7,21 +7,22 @@ import type { Rules } from '../rules.ts';
 
 type Pool = Rules['pool'];
 
-/** The most calls of each pool at a time, shared by all clients, and the most streams of one connection. */
+/** The maximum number of concurrent calls in each pool, for all clients together, and of streams per connection. */
 export type PoolSizes = Readonly<Record<Pool | 'connectionStreams', number>>;
 
 const defaultSizes: PoolSizes = {
   calls: 65_536,
-  // Each begins with a write. One address can have half of them, which is less than the 5,000 unapplied entries at which all
-  // writes are refused.
+  // Each waiting call begins with a write. One address can hold half of this pool, which is less than the 5,000
+  // unapplied entries at which all writes are refused.
   waiting: 8_192,
   streams: 32_768,
   connectionStreams: 1_024,
 };
 
 /**
- * Limits the calls and streams that run at a time, and shares them fairly among the clients. What may last for ever has a pool
- * of its own, so that it cannot keep short calls out. Refuses everything new once the member stops.
+ * Limits the concurrent calls and streams, and shares the capacity fairly among clients. Calls and streams that may
+ * last indefinitely have their own pools, so that they cannot starve short calls. Refuses everything new once the
+ * member stops.
  */
 export class Pools {
   readonly #pools: Readonly<Record<Pool, FairPool>>;

@@ -10,40 +10,46 @@ import type { StreamContext } from '../calls/stream-context.ts';
 export type ReadyGateOptions = {
   readonly member: Pick<Replica, 'status' | 'isIsolated'>;
   readonly clock: Clock;
-  /** The most calls, streams and connections that wait, shared by all clients. */
+  /** The maximum number of waiting calls, streams and connections, for all clients together. */
   readonly waitingMax: number;
 };
 
 type Waiter = Pick<IncomingCall, 'signal' | 'connection'>;
 type Caller = Pick<IncomingCall, 'metadata'>;
 
-/** Ends a wait, with an error unless it is null. */
+/** Ends a wait: with an error, or successfully if `failure` is null. */
 type EndWait = (failure: ApiError | null) => void;
 
-/** Far less than the shortest lease, whose keep-alives must reach another member. Without any wait, clients would spin. */
+/**
+ * The wait of a stream that requires a leader. It is far shorter than the shortest lease, whose keep-alives must reach
+ * another member in time. Without any wait, clients would spin.
+ */
 const leaderStreamWaitMs = 100;
 
-/** For other streams. */
+/** The longest wait of a stream that does not require a leader. */
 const waitMaxMs = 60_000;
 
-/** Long enough for a client to connect to another member, and shorter than the second that a probe of Kubernetes has. */
+/** Long enough for a client to connect to another member, and below the one-second timeout of a Kubernetes probe. */
 const connectionWaitMs = 500;
 
 /** How often the gate checks whether the member has become isolated, while something waits. */
 const isolationCheckMs = 250;
 
-/** A new watch waits so many times `leaderStreamWaitMs` for an election to end. A leadership transfer takes far less. */
+/**
+ * A new watch waits up to this many times `leaderStreamWaitMs` for an election to end. A leadership transfer takes far
+ * less.
+ */
 const electionWaitsMax = 10;
 
 /**
- * Lets calls and streams wait until the member is ready for the first time.
+ * Holds back calls and streams until the member is ready for the first time.
  *
- * etcd serves nobody before that, so its clients take answers for final that only mean "not yet": they cancel a watch
- * after "no leader", and do not retry what a learner refuses. Quorate's client does not wait here. It retries both, and
- * the immediate answer lets it try another member.
+ * etcd serves nobody before it is ready, so its clients treat errors as final that here only mean "not yet": they
+ * cancel a watch after "no leader", and do not retry what a learner refuses. Quorate's client is not held back. It
+ * retries both errors, and the immediate response lets it try another member.
  *
- * Later only a new watch that requires a leader waits, during an election. In a rolling restart, watchers return to one
- * member just when the next one transfers its leadership.
+ * Once the member is ready, only a new watch that requires a leader waits, and only during an election. In a rolling
+ * restart, watchers return to one member just when the next member transfers its leadership.
  */
 export class ReadyGate {
   readonly #member: ReadyGateOptions['member'];
@@ -59,7 +65,7 @@ export class ReadyGate {
     this.#shares = new FairPool({ size: waitingMax, connectionParts: 16 });
   }
 
-  /** An isolated member lets nothing wait: it cannot get ready before an operator has cleared the alarm. */
+  /** The gate is open at an isolated member, which cannot get ready before an operator has cleared the alarm. */
   get isClosed(): boolean {
     return !this.#isOpen && !this.#member.isIsolated;
   }
@@ -72,14 +78,14 @@ export class ReadyGate {
     }
     if (starting === 'serves' || isOwnClient(caller)) return false;
     if (starting !== 'serves-without-leader' || requiresLeader(caller)) return true;
-    // A voter that looks for a leader answers etcd's tools for diagnosis, and says in its status that it has none.
+    // A voter without a leader still answers etcd's diagnostic tools, and says in its status that it has no leader.
     const { leader, configuration, memberId } = this.#member.status();
     return leader !== null || !isVoter(configuration, memberId);
   }
 
   /**
-   * Waits until the client's deadline, or for the default timeout if it has none. Afterwards the call has its usual time.
-   * Rejects with an ApiError, and the call has had no effect then.
+   * Waits for the gate to open, until the client's deadline, or for the default timeout if the client set none. The
+   * call's timeout then restarts. Rejects with an ApiError, in which case the call has had no effect.
    */
   async passCall(context: CallContext): Promise<void> {
     const untilMs = Number.isFinite(context.clientDeadlineMs) ? context.clientDeadlineMs : context.deadlineMs;
@@ -92,9 +98,9 @@ export class ReadyGate {
   }
 
   /**
-   * Waits for a minute at most, or only for a moment if the client requires a leader and so would rather try another
-   * member. Rejects with an ApiError after which clients open the stream again. At a member that is ready, it waits
-   * a second at most for a leader, and then lets the stream pass.
+   * Waits for the gate to open, for a minute at most. A client that requires a leader would rather try another member,
+   * and waits only `leaderStreamWaitMs`. Rejects with an ApiError after which clients reopen the stream. At a member
+   * that is ready, it waits a second at most for a leader, and then lets the stream pass.
    */
   async passStream(context: StreamContext): Promise<void> {
     if (this.isClosed) {
@@ -106,7 +112,9 @@ export class ReadyGate {
     }
   }
 
-  /** Waits for a moment at most. Rejects with an ApiError if it cannot wait, or the member stops. */
+  /**
+   * Waits for `connectionWaitMs` at most. Rejects with an ApiError if the connection cannot wait, or the member stops.
+   */
   async passConnection(waiter: Waiter): Promise<void> {
     await this.#wait(waiter, connectionWaitMs, () => null);
   }
@@ -155,7 +163,7 @@ export class ReadyGate {
   }
 }
 
-/** Node.js fires a longer timer at once. */
+/** The longest delay of a timer. Node.js fires a timer with a longer delay at once. */
 const timerMaxMs = 2 ** 31 - 1;
 
 function isOwnClient(caller: Caller): boolean {

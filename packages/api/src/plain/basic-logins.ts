@@ -14,21 +14,21 @@ export type LoginParts = { readonly member: Member; readonly authentication: Aut
 const loginsMax = 4096;
 
 /**
- * HTTP's basic authentication sends the password with every request. A password that has logged in from the same network
- * is taken without a call of `Auth/Authenticate`, until its user gets another one. Every other password goes through that
- * call, so the member catches up before it refuses one.
+ * Logs in with HTTP basic authentication, which sends the password with every request. A password that has already
+ * logged in from the same network is accepted without a call of `Auth/Authenticate`, until the user's password changes.
+ * Every other password goes through that call, so the member catches up before it refuses a password.
  */
 export class BasicLogins {
   readonly #options: LoginParts;
   readonly #salt = randomUUID();
-  /** Digests of the credentials for which the cluster has confirmed that nobody has to log in. */
+  /** Digests of the credentials for which the cluster has confirmed that authentication is disabled. */
   readonly #needless = new RecentEntries<true>(loginsMax);
 
   constructor(options: LoginParts) {
     this.#options = options;
   }
 
-  /** Undefined if nobody has to log in. Rejects like `Auth/Authenticate`. */
+  /** Returns the logged-in user, or undefined if authentication is disabled. Rejects like `Auth/Authenticate`. */
   async authorOf(credentials: string, call: PlainCall): Promise<Author | undefined> {
     const { member, authentication } = this.#options;
     const { revision, isEnabled } = member.store.auth;

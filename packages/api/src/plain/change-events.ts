@@ -11,14 +11,17 @@ import { plainFailureOf, Refusal } from './plain-failure.ts';
 import { guardHeaders, headerOf, type PlainAnswer, type PlainMessage } from './plain-message.ts';
 import { parseRequest, type PlainRequest } from './plain-request.ts';
 
-/** The standard allows only UTF-8, but not every client knows that. The last header keeps nginx from holding events back. */
+/**
+ * The charset is explicit: the standard allows only UTF-8, but not every client knows that. `x-accel-buffering` keeps
+ * nginx from buffering events.
+ */
 const eventHeaders = {
   ...guardHeaders,
   'content-type': 'text/event-stream; charset=utf-8',
   'x-accel-buffering': 'no',
 };
 
-/** After these, the same request may succeed later. */
+/** The HTTP statuses of transient failures: the same request may succeed later. */
 const passingStatuses: ReadonlySet<number> = new Set([429, 500, 503, 504]);
 
 /** Answers with the changes of a key or prefix as server-sent events, once the watch has begun. Rejects if it cannot begin. */
@@ -27,14 +30,14 @@ export async function followChanges(
   { key, rangeEnd, revision }: PlainRequest,
   member: Member,
 ): Promise<PlainAnswer> {
-  // The read makes this member catch up, so that a revision that it lacks is refused while a status can still say so.
+  // The read makes this member catch up, so that a future revision is refused before the HTTP status is sent.
   const { header } = await call.ask(kvService.methods.range, RangeRequest.create({ key, countOnly: true }));
   const latest = header?.revision ?? 0;
   const after = revision || latest;
   if (after > latest) throw new Refusal(410, storeErrors['future-revision'].message);
   if (after + 1 < member.store.compactedRevision) throw new Refusal(410, storeErrors.compacted.message);
   const format = new EventStreamFormat(after);
-  // The stream keeps its request, which must not keep the larger buffers that key and range are views of.
+  // Copy the bytes: the stream keeps its request, and the views `key` and `rangeEnd` would pin their larger buffers.
   const range = { key: new Uint8Array(key), rangeEnd: new Uint8Array(rangeEnd) };
   const options = { ...range, startRevision: after + 1, fragment: true, progressNotify: true };
   const pieces = call.watch(WatchCreateRequest.create(options), format);
@@ -47,8 +50,8 @@ export async function followChanges(
 }
 
 /**
- * An `EventSource` gives up for good at any status but 200, and reconnects when a stream ends. So it learns of a passing failure
- * by a stream that has only an error. Null for other requests and other failures.
+ * Answers a transient failure of a watch with a stream that contains only an error event. An `EventSource` gives up for
+ * good at any status but 200, but reconnects when a stream ends. Returns null for other requests and other failures.
  */
 export function passingFailureAnswer(message: PlainMessage, error: ApiError): PlainAnswer | null {
   const { status, json } = plainFailureOf(error);
@@ -59,7 +62,7 @@ export function passingFailureAnswer(message: PlainMessage, error: ApiError): Pl
   return { status: 200, headers: { ...eventHeaders, 'content-length': body.length }, body };
 }
 
-/** The revision after which a watch begins, or 0. Null if the request is no valid one for a watch. */
+/** The revision after which a watch begins, or 0. Null if the request is not a valid watch request. */
 function watchedAfter(message: PlainMessage): number | null {
   if (!isPathOfKeys(message.url.split('?', 1)[0] ?? '')) return null;
   try {
@@ -71,7 +74,10 @@ function watchedAfter(message: PlainMessage): number | null {
   }
 }
 
-/** The text of a watch that has begun. It is no generator, because that would keep the last piece while the stream is idle. */
+/**
+ * The text of a watch that has begun. This is not a generator, because a generator would keep the last piece in memory
+ * while the stream is idle.
+ */
 class EventStream implements AsyncIterableIterator<Uint8Array> {
   readonly #pieces: AsyncGenerator<WatchPiece>;
   readonly #format: EventStreamFormat;
@@ -118,12 +124,15 @@ class EventStream implements AsyncIterableIterator<Uint8Array> {
   }
 }
 
-/** Whether a piece of an event stream ends an event, so that another may follow. Only the rest of a large one is a single byte. */
+/**
+ * Whether a piece of an event stream ends an event, so that another event may follow. A piece of a single byte can only
+ * be the rest of a large event.
+ */
 export function endsWithEmptyLine(text: Uint8Array): boolean {
   return text.at(-1) === 0x0a && (text.length === 1 || text.at(-2) === 0x0a);
 }
 
-/** Writes the responses to one watcher, and notes whether it was created and why it has ended. */
+/** Formats the responses for one watcher, and records whether the watcher was created and why it has ended. */
 class EventStreamFormat implements WatchFormat {
   readonly lastEvents = lastEventsText;
   readonly someEvents = someEventsText;

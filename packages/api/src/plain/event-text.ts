@@ -3,24 +3,24 @@ import { keyJson } from './key-json.ts';
 
 // The text of server-sent events (HTML standard, section 9.2). An id is a revision whose changes have all been sent.
 
-/** For events of which the last ends its revision. */
+/** Formats events whose last event completes its revision. */
 export function lastEventsText(events: readonly Event[]): string {
   return eventsText(events, true);
 }
 
-/** For events after which more of the same revision follow. */
+/** Formats events that are followed by more events of the same revision. */
 export function someEventsText(events: readonly Event[]): string {
   return eventsText(events, false);
 }
 
-/** It has data, because not every client remembers the id of an event without. */
+/** A progress event has a `data` field, because not every client remembers the id of an event without data. */
 export function progressText(revision: number): string {
   return `event: progress\nid: ${revision}\ndata: {"revision":${revision}}\n\n`;
 }
 
 /**
- * By the standard, the first event of a connection clears the client's last id unless it has one. So a failure that comes first
- * repeats `after`, which is 0 if the client has no id.
+ * By the standard, the first event of a connection clears the client's last event id unless the event has an id. So a
+ * failure that is the first event repeats `after`, which is 0 if the client has no id.
  */
 export function failureText(json: string, after = 0): string {
   return `event: error\n${after === 0 ? '' : `id: ${after}\n`}data: ${json}\n\n`;
@@ -39,7 +39,7 @@ function eventsText(events: readonly Event[], isLast: boolean): string {
   return text.replace(otherLineEnds, escape);
 }
 
-/** JSON leaves these as they are, but Python and Java can take them for the end of a line. */
+/** JSON does not escape these characters, but Python and Java can treat them as line ends. */
 const otherLineEnds = /[\u0085\u2028\u2029]/g;
 
 function escape(character: string): string {

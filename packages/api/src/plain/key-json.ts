@@ -1,7 +1,10 @@
 import { isUtf8 } from 'node:buffer';
 import type { KeyValue } from '@quorate/protocol';
 
-/** A key in a list or an event. Bytes that are not UTF-8 get another field, so nobody takes base64 for text. */
+/**
+ * The JSON of a key in a list or an event. Bytes that are not UTF-8 go into a field of another name, so that no client
+ * mistakes base64 for text.
+ */
 export function keyJson({ key, value, modRevision }: KeyValue, isDeleted = false): object {
   return { ...field('key', key), ...(isDeleted ? {} : field('value', value)), revision: modRevision };
 }
@@ -11,7 +14,7 @@ function field(name: string, bytes: Uint8Array): Record<string, string> {
   return isUtf8(buffer) ? { [name]: buffer.toString() } : { [`${name}Base64`]: buffer.toString('base64') };
 }
 
-/** The length of each byte of UTF-8 in a string of JSON: 1, 2 as in `\n`, or 6 as in `\u0000`. */
+/** The length of each UTF-8 byte inside a JSON string: 1, 2 as in `\n`, or 6 as in `\u0000`. */
 const escapedLengths = Uint8Array.from(
   { length: 256 },
   (_, byte) => JSON.stringify(String.fromCharCode(byte)).length - 2,

@@ -36,7 +36,7 @@ export async function getKey(
   return answerWith(200, revision, { type: isUtf8(bytes) ? textType : 'application/octet-stream', bytes });
 }
 
-/** All pages of a list show the revision of the first. */
+/** All pages of a list are read at the revision of the first page. */
 export async function listKeys(call: PlainCall, request: PlainRequest): Promise<PlainAnswer> {
   const { kvs, more, header, lastPosition } = await readPage(call, request);
   const revision = request.revision || (header?.revision ?? 0);

@@ -15,7 +15,7 @@ const aliases = new Map<string, Alias>([
 
 export const aliasPaths: readonly string[] = [...aliases.keys()];
 
-/** Whether `PlainRoutes` answers this path, which has no query. */
+/** Whether `PlainRoutes` answers this path. `path` must not include the query. */
 export function isPathOfKeys(path: string): boolean {
   return path.startsWith(keysPath) || aliases.has(path);
 }

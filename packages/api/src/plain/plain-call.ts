@@ -36,12 +36,12 @@ export class PlainCall implements IncomingCall, FormattedCall {
   }
 
   metadata(name: string): string | null {
-    // A member that is cut off must end a watch, or its silence would look like no changes.
+    // A partitioned member must end a watch, or the client would take the silence to mean that nothing has changed.
     if (name === 'hasleader' && this.watchFormat !== undefined) return 'true';
     return name === 'authorization' && this.credentials !== undefined ? null : this.#incoming.metadata(name);
   }
 
-  /** Like `ask`, but the messages are not encoded, so they keep fields that the wire does not have. */
+  /** Like `ask`, but the messages are not encoded, so they keep fields that the wire format lacks. */
   async askDecoded<Request, Response>(
     rpc: MethodDescription<Request, Response>,
     request: Request,

@@ -4,7 +4,7 @@ import { authErrors, replicaErrors, storeErrors } from '../errors/error-table.ts
 import { httpStatuses } from '../errors/http-statuses.ts';
 import { jsonAnswer, type PlainAnswer } from './plain-message.ts';
 
-/** A request without effect, for which HTTP has a more exact status than gRPC. */
+/** The error for a request that had no effect, where HTTP has a more precise status than gRPC. */
 export class Refusal extends ApiError {
   readonly httpStatus: number;
   readonly headers: PlainAnswer['headers'];
@@ -16,12 +16,15 @@ export class Refusal extends ApiError {
   }
 }
 
-/** An election takes about so long, and so does a full queue to empty. */
+/** About the time that an election takes, or that a full queue takes to drain. */
 const retryAfterSeconds = 1;
 
 const startAgain = 'read the keys again, and go on from there';
 
-/** By the messages of the API, which never change, because etcd's clients compare them. */
+/**
+ * Overrides the HTTP status and the message of some errors. The keys are the API's error messages, which never change,
+ * because etcd's clients compare them.
+ */
 const translations = new Map<string, readonly [status: number, message?: string]>([
   [authErrors['not-logged-in'].message, [401, 'log in with a user and a password, or send a bearer token']],
   [authErrors['authentication-failed'].message, [401]],
@@ -45,7 +48,7 @@ export function plainFailureOf(error: ApiError): { readonly status: number; read
 export function failureAnswer(error: ApiError): PlainAnswer {
   const { status, json } = plainFailureOf(error);
   const answer = jsonAnswer(status, json);
-  // Some clients retry by themselves when they see Retry-After, so a write that may have taken effect must not have it.
+  // Some clients retry automatically on Retry-After, so omit the header if a write may have taken effect.
   const mayRetry = (status === 429 || status === 503) && error.outcome === 'none';
   const waitMs = error.cause instanceof AuthenticationError ? (error.cause.retryAfterMs ?? 0) : 0;
   const headers = {

@@ -1,4 +1,4 @@
-/** A request of HTTP whose body has arrived. The names of the headers are in lower case. */
+/** An HTTP request whose body has arrived. Header names are in lower case. */
 export type PlainMessage = {
   readonly method: string;
   /** The path and the query, as they were sent. */
@@ -7,20 +7,21 @@ export type PlainMessage = {
   readonly body: Uint8Array;
 };
 
-/** A response of HTTP. It has a `body`, or `events`, or neither. */
+/** An HTTP response. It has a `body`, or `events`, or neither. */
 export type PlainAnswer = {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | number>>;
   /** A front leaves it out for HEAD. */
   readonly body?: Uint8Array;
   /**
-   * Server-sent events in UTF-8, in small pieces. A front takes the next piece only when the last one
-   * has left. It must iterate at least once, and the stream ends when the call's signal is aborted. Other streams share the bytes.
+   * Server-sent events in UTF-8, in small pieces. A front takes the next piece only when the previous piece has been
+   * sent. The front must iterate at least once. The stream ends when the call's signal is aborted. Other streams share
+   * the bytes of the pieces.
    */
   readonly events?: AsyncIterable<Uint8Array>;
 };
 
-/** The console has the same origin, so a stored value must never become a page, a script or a style. */
+/** The console has the same origin, so a browser must never treat a stored value as a page, a script or a style. */
 export const guardHeaders = {
   'x-content-type-options': 'nosniff',
   'content-security-policy': "sandbox; default-src 'none'; frame-ancestors 'none'",

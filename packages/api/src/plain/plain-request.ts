@@ -21,7 +21,7 @@ type Operation = keyof typeof parametersOf;
 const writes: Readonly<Record<string, Operation>> = { PUT: 'put', POST: 'increment', DELETE: 'delete' };
 const pageKeysDefault = 100;
 const pageKeysMax = 1000;
-/** The longest key that the token of a page spells out. Proxies allow 8 KiB for the line of a request. */
+/** The longest key that a page token contains literally. Proxies allow 8 KiB for the request line. */
 const spelledKeyMaxBytes = 1024;
 
 export type PlainRequest = Preconditions & {
@@ -35,11 +35,11 @@ export type PlainRequest = Preconditions & {
   readonly limit: number;
   /** The revision that a page shows, or after which a watch begins; 0 for the latest. */
   readonly revision: number;
-  /** Unless this is 0, a page begins after the key whose record has this position. */
+  /** If not 0, the page begins after the key whose record has this position. */
   readonly afterPosition: number;
 };
 
-/** Reads the line and the headers of a request. Throws a Refusal. */
+/** Parses the request line and the headers. Throws a Refusal. */
 export function parseRequest(message: PlainMessage): PlainRequest {
   const { method, url, headers } = message;
   if (!keyMethods.includes(method)) {
@@ -99,7 +99,7 @@ function startOfPage(page: string | null, prefix: Buffer): Partial<PlainRequest>
   return { revision, key: Buffer.concat([lastKey, Uint8Array.of(0)]) };
 }
 
-/** Refuses a body that is a part of the value, or the value in a coding: RFC 9110, sections 14.5 and 12.5.3. */
+/** Refuses a partial body and a body with a content coding: RFC 9110, sections 14.5 and 12.5.3. */
 function checkContent(message: PlainMessage): void {
   if (headerOf(message, 'content-range') !== undefined)
     throw invalid('send the whole value, without Content-Range');

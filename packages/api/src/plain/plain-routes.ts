@@ -12,15 +12,16 @@ import { headerOf, type PlainAnswer, type PlainMessage } from './plain-message.t
 import { parseRequest, type PlainRequest } from './plain-request.ts';
 
 /**
- * A member that lags may remember a login from before the password was set again, or that nobody had to log in. These refusals
- * have no effect, and the member has caught up by then, so the request is tried once more.
+ * The errors that a stale login causes. A lagging member may have cached a login from before the password changed, or
+ * the fact that authentication was disabled. A request that fails with these errors had no effect, and the member has
+ * caught up by then, so the request is retried once.
  */
 const staleLoginMessages: ReadonlySet<string> = new Set([
   storeErrors['auth-revision-old'].message,
   authErrors['not-logged-in'].message,
 ]);
 
-/** Serves keys as resources of HTTP, with the value as the body. It knows no sockets, so the simulator runs it too. */
+/** Serves keys as HTTP resources, with the value as the body. It uses no sockets, so the simulator runs it too. */
 export class PlainRoutes {
   readonly #methods: ReadonlyMap<string, ApiMethod>;
   readonly #member: Member;

@@ -8,7 +8,10 @@ import {
 import { Refusal } from './plain-failure.ts';
 import { headerOf, type PlainMessage } from './plain-message.ts';
 
-/** The revisions that a header names, or any. Tags that are no revisions are left out. Null if there is no such header. */
+/**
+ * The revisions that a header names, or `*` for any. ETags that are not revisions are left out. Null if the header is
+ * absent.
+ */
 export type Tags = readonly number[] | '*' | null;
 
 /** `If-Match` and `If-None-Match`: RFC 9110, section 13.1. */
@@ -16,21 +19,25 @@ export type Preconditions = { readonly ifMatch: Tags; readonly ifNoneMatch: Tags
 
 export const unconditional: Preconditions = { ifMatch: null, ifNoneMatch: null };
 
-/** The most revisions in a header of a write. Each is a comparison, and a transaction may have 128 by default. */
+/**
+ * The maximum number of revisions in a write's header. Each becomes a comparison, and a transaction may have 128 by
+ * default.
+ */
 const writeTagsMax = 100;
-/** What a comparison takes for the revision of a missing key. No tag names it. */
+/** The revision that a comparison sees for a missing key. No ETag names it. */
 const absent = 0;
 
 /**
- * One element of a list, with the separators after it. Shells drop the quotes, and a proxy that compresses adds `W/`. The
- * revision is exact all the same, so both headers take these forms.
+ * Matches one element of an ETag list, with the separators after it. Shells drop the quotes, and a proxy that
+ * compresses adds `W/`. The revision is still exact, so both headers accept these forms.
  */
 const element = /(?:W\/)?(?:"([!#-~\x80-\xff]*)"|([1-9]\d*))[ \t]*(?:,[ \t,]*|$)/gy;
 
 /** Throws a Refusal. */
 export function preconditionsOf(message: PlainMessage, isWrite: boolean): Preconditions {
   const ifNoneMatch = headerOf(message, 'if-none-match');
-  // A cache that has no tag yet may send an empty list. In a write, that is a variable which a script has failed to set.
+  // A cache that has no ETag yet may send an empty list. In a write, an empty list means that a script has failed to
+  // set a variable, so it is refused.
   const hasNoTag = !isWrite && ifNoneMatch === '';
   const tagsMax = isWrite ? writeTagsMax : Infinity;
   return {
@@ -62,8 +69,8 @@ export function matches(tags: Tags, revision: number): boolean {
 }
 
 /**
- * A transaction that executes `write` only if the preconditions hold, or null if they always do. It has the write once, in
- * one of its branches, and the other branch is empty.
+ * Builds a transaction that executes `write` only if the preconditions hold. Returns null if they always hold. One
+ * branch of the transaction contains the write, and the other branch is empty.
  */
 export function guardedWrite(
   key: Uint8Array,

@@ -27,7 +27,7 @@ export class ClusterReports {
     this.#options = options;
   }
 
-  /** Asks all members at the same time. The report says who did not answer, and why. */
+  /** Asks all members concurrently. The report says which members did not answer, and why. */
   async make(samples: number, { deadlineMs, signal }: Call, withBackupSize = false): Promise<ClusterReport> {
     const { member } = this.#options;
     const { clusterId, memberId, configuration } = member.status();
@@ -35,7 +35,7 @@ export class ClusterReports {
     const call: Call = { deadlineMs: Math.min(deadlineMs, latestMs), ...(signal && { signal }) };
     const published = member.store.memberAttributes();
     const alarms = member.store.alarms().filter(({ alarm }) => alarm !== AlarmType.STALE);
-    // This alarm stops every member, whichever it names.
+    // The STALE alarm stops every member, whichever member it names.
     const shared = isStale(member.store) ? [AlarmType.STALE] : [];
     const members = await Promise.all(
       configuration.addresses.map(

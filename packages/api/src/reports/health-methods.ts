@@ -18,12 +18,12 @@ export type HealthParts = {
 
 const { methods } = healthService;
 
-/** How often a watch looks at the status, in milliseconds. */
+/** How often a health watch polls the status, in milliseconds. */
 const watchIntervalMs = 1_000;
 
 /**
- * gRPC's standard health check. A member without a leader is healthy, because it still answers serializable reads. One
- * whose disk hangs is not.
+ * gRPC's standard health check. A member without a leader is healthy, because it still answers serializable reads. A
+ * member whose disk hangs is unhealthy.
  */
 export const healthMethods: readonly Method<HealthParts>[] = [
   unary({

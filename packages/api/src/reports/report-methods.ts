@@ -19,7 +19,7 @@ export const reportMethods: readonly Method<{
       const { mayAdminister } = member.store.auth.rightsOf(context.author);
       const report = await reports.make(samples, context, withBackupSize);
       if (mayAdminister) return report;
-      // The settings would tell which member checks least.
+      // Hide the settings from other users: they would reveal which member has the weakest checks.
       const members = report.members.map(({ state, ...rest }) => ({
         ...rest,
         state: state && { ...state, settings: undefined },

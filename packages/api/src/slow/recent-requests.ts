@@ -4,11 +4,11 @@ import type { Stage } from '@quorate/replica/internal';
 export type RequestSummary = {
   readonly count: number;
   readonly slowCount: number;
-  /** The number of different seconds in which a slow request has ended. */
+  /** The number of distinct seconds in which a slow request has ended. */
   readonly slowSeconds: number;
-  /** The part of the time of all requests that the slow ones took, from 0 to 1. */
+  /** The slow requests' share of the total time of all requests, from 0 to 1. */
   readonly slowTimeShare: number;
-  /** The stage that was the longest one of most slow requests, and of how many. Null if none was slow. */
+  /** The stage that was most often the longest stage of a slow request, and how often. Null if no request was slow. */
   readonly most: { readonly stage: Stage; readonly count: number } | null;
 };
 
@@ -28,7 +28,7 @@ export class RecentRequests {
   /** The newest last. */
   readonly #seconds: Second[] = [];
 
-  /** Adds so many requests that have ended alike. `stage` is null unless they were slow. */
+  /** Adds `count` requests with the same duration. `stage` is their longest stage, or null if they were not slow. */
   add(nowMs: number, tookMs: number, count: number, stage: Stage | null): void {
     const number = Math.floor(nowMs / 1000);
     let second = this.#seconds.at(-1);

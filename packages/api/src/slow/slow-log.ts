@@ -1,20 +1,20 @@
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import type { Stage, StageTimes } from '@quorate/replica/internal';
 
-/** What the log says about a slow request. It has nothing that a client has sent. */
+/** What the log says about a slow request. It contains no data that a client has sent. */
 export type SlowRequest = {
   /** The path of the method. */
   readonly path: string;
   readonly status: string;
   readonly tookMs: number;
-  /** Whether `tookMs` includes a time for which the request only may have waited. */
+  /** Whether `tookMs` includes a stall during which the request may or may not have been waiting. */
   readonly isUpperBound: boolean;
   /** The longest stage. */
   readonly stage: Stage;
   readonly times: Readonly<StageTimes>;
 };
 
-/** The time after a line, in which the requests with the same longest stage are held back. */
+/** The period after a log line during which requests with the same longest stage are suppressed. */
 type Pause = { readonly timer: Timer; slowest: SlowRequest | null; count: number };
 
 /** The pause doubles while requests stay slow. */
@@ -22,8 +22,9 @@ const pauseMinMs = 10_000;
 const pauseMaxMs = 60_000;
 
 /**
- * Writes the first slow request of a stage at once, and then the slowest one of each pause, with the number of the others.
- * Each stage has its own pauses, so that one cause does not hide another. Call `stop` at the end.
+ * A rate-limited log of slow requests. It writes the first slow request of a stage at once. After that it writes only
+ * the slowest request of each pause, with the number of suppressed requests. Each stage has its own pauses, so that one
+ * cause does not hide another. Call `stop` at the end.
  */
 export class SlowLog {
   readonly #clock: Clock;
@@ -35,7 +36,7 @@ export class SlowLog {
     this.#logger = logger;
   }
 
-  /** Adds so many requests that have ended alike. */
+  /** Adds `count` requests that ended with the same status and times. */
   add(request: SlowRequest, count: number): void {
     const pause = this.#pauses.get(request.stage);
     if (pause === undefined) {
@@ -48,7 +49,7 @@ export class SlowLog {
       pause.slowest = { ...request, times: { ...request.times } };
   }
 
-  /** Writes what is held back. */
+  /** Writes the lines that the running pauses have held back. */
   stop(): void {
     for (const { timer, slowest, count } of this.#pauses.values()) {
       timer.cancel();

@@ -17,14 +17,17 @@ export type SlowRequestsOptions = {
     readonly logTimes?: Replica['logTimes'];
   };
   readonly logger: Pick<Logger, 'warn'>;
-  /** A request that takes longer is slow. More than 0. */
+  /** A request that takes longer is slow. Must be positive. */
   readonly thresholdMs: number;
 };
 
 /** A request that is timed if it has `stages`. */
 export type TimedRequest = { readonly startedMs: number; readonly stages: CallStages | undefined };
 
-/** The event loop is probed so often within the threshold, so that a stall which makes a request slow is its longest stage. */
+/**
+ * The number of event loop probes per threshold. It is high enough that a stall which makes a request slow shows as the
+ * request's longest stage.
+ */
 const probesPerThreshold = 5;
 
 /** Times the requests of a member, logs the slow ones with their stages, and counts them. Call `stop` at the end. */
@@ -44,7 +47,7 @@ export class SlowRequests {
     this.#log = new SlowLog(clock, logger);
   }
 
-  /** The replica records the waits of a call that has the result as its `stages`. */
+  /** Begins to time a request. Set the result as the call's `stages`, so that the replica records the call's waits. */
   begin(startedMs: number, connection: Connection): CallStages {
     const unreadMs = this.#stalls.arrived(startedMs);
     // A caller in this process cannot have called while the event loop was blocked.
@@ -52,7 +55,7 @@ export class SlowRequests {
     return new CallStages(this.#sources, startedMs, hasWaited ? unreadMs : 0);
   }
 
-  /** Ends so many requests of a method, which have shared their stages. */
+  /** Ends `count` requests of a method that shared their stages. */
   end(path: string, status: string, { startedMs, stages }: TimedRequest, nowMs: number, count = 1): void {
     if (stages === undefined || this.#isStopped) return;
     const tookMs = nowMs - startedMs + stages.unreadMs;

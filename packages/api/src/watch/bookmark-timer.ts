@@ -2,11 +2,11 @@ import type { WatchStream } from '@quorate/kv';
 import type { Clock, Timer } from '@quorate/replica';
 
 const intervalMs = 250;
-/** With more streams or watchers, each gets its bookmarks less often. */
+/** With more streams or watchers than these limits, each stream gets its bookmarks less often. */
 const streamsPerTick = 64;
 const watchersPerTick = 32_768;
 
-/** Gives bookmarks to the streams of a member in turn. It runs while there are streams. */
+/** Sends bookmarks to a member's watch streams, round robin. The timer runs only while there are streams. */
 export class BookmarkTimer {
   readonly #clock: Clock;
   /** In the order of their turns. */

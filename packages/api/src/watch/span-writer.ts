@@ -11,27 +11,28 @@ export type SpanWriterOptions = {
   readonly format: WatchFormat | undefined;
 };
 
-/** A revision with more events has small fragments, so that a client can decode them between its other work. */
+/** A revision with more events than this gets small fragments, so that a client can decode them between other work. */
 const manyEvents = 2048;
 /** The most bytes of a response besides its events. */
 const headMaxBytes = 128;
-/** One step measures at most so many pages. */
+/** The maximum number of pages that one step measures. */
 const measuredPagesMax = 64;
 
 /** A response that is being measured or sent. */
 type Response = {
-  /** The position of the first page that it does not have; null if it has all the rest. */
+  /** The position of the first page after this response. Null if the response includes all remaining pages. */
   end: number | null;
   /** The size of its encoded events. */
   bytes: number;
   isMeasured: boolean;
-  /** What follows its events. Null until its beginning is sent. */
+  /** The bytes that follow the response's events. Null until the response's beginning is sent. */
   tail: Uint8Array | null;
 };
 
 /**
- * Cuts the events of a large revision into responses, and these into pieces. Between two steps it knows only positions, so it
- * holds no events while a client stalls. gRPC sends the length of a response first, so each is measured before it is sent.
+ * Splits the events of a large revision into responses, and the responses into pieces. Between two steps it keeps only
+ * positions, so it holds no events while a client stalls. gRPC sends the length of a response first, so each response
+ * is measured before it is sent.
  */
 export class SpanWriter {
   /** Whether a step has returned a piece. */
@@ -57,7 +58,7 @@ export class SpanWriter {
     return this.#position === null;
   }
 
-  /** Does a little work. `lost` means that a compaction or a snapshot has removed events that were not sent. */
+  /** Does a bounded amount of work. `lost` means that a compaction or a snapshot has removed unsent events. */
   step(): WatchPiece | 'measuring' | 'lost' {
     this.#response ??= { end: this.#position, bytes: 0, isMeasured: false, tail: null };
     const response = this.#response;
@@ -81,7 +82,7 @@ export class SpanWriter {
     );
   }
 
-  /** Adds some pages to the response. Returns false if one is lost. */
+  /** Adds some pages to the response. Returns false if a page is lost. */
   #measure(response: Response): boolean {
     const span = this.#notice.source;
     const { madeEvents } = span;
@@ -110,7 +111,7 @@ export class SpanWriter {
     return Buffer.from(after);
   }
 
-  /** Adds whole pages while they fit into a piece, or else a slice of one. Returns false if one is lost. */
+  /** Adds whole pages while they fit into a piece, or else a slice of a page. Returns false if a page is lost. */
   #addEvents({ end }: Response, parts: Uint8Array[]): boolean {
     const span = this.#notice.source;
     const { format } = this.#options;

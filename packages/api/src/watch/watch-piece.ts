@@ -1,14 +1,14 @@
 import { JoinedMessages } from '@quorate/protocol';
 
-/** A piece has about so many bytes at most. The memory budget allows one stream for each such amount. */
+/** The approximate maximum size of a piece. The memory budget allows one stream per `pieceMaxBytes`. */
 export const pieceMaxBytes = 32 * 1024;
 
 /**
- * The next bytes of a watch stream, in the form of its front. They are all that a stream holds while its client stalls, so a
- * front reserves no memory for them. It must wait until they have left before it asks for more.
+ * The next bytes of a watch stream, in its front's format. A piece is all that a stream holds while its client stalls,
+ * so a front reserves no memory for it. The front must wait until a piece has been sent before it asks for the next.
  */
 export class WatchPiece extends JoinedMessages {
-  /** Whether it ends within a response. If the stream fails then, nothing can be added to what the client has. */
+  /** Whether the piece ends in the middle of a response. If the stream fails there, nothing more can be sent on it. */
   readonly isPartial: boolean;
 
   /** `messages` is the number of gRPC messages that begin in the parts. Other streams may share the parts. */
@@ -22,7 +22,9 @@ export class WatchPiece extends JoinedMessages {
     return this.rest === null ? [this.bytes] : [this.bytes, ...this.rest];
   }
 
-  /** The parts in one array. It is no view of a larger buffer, which would stay in memory while a client stalls. */
+  /**
+   * The parts in one array. The result is never a view of a larger buffer, which it would pin while a client stalls.
+   */
   get joined(): Uint8Array {
     if (this.rest === null && this.bytes.length === this.bytes.buffer.byteLength) return this.bytes;
     const { parts } = this;

@@ -21,16 +21,16 @@ export type WatchParts = MemberParts & {
   readonly messageMaxBytes: number;
   readonly random: Random;
   readonly bookmarks: BookmarkTimer;
-  /** Hears of watchers that are refused. */
+  /** Receives an audit event for each watcher that is refused. */
   readonly audit?: Auditor | undefined;
 };
 
-/** Each interval is longer by a random part, up to this one, so that not all streams report at once. */
+/** The largest random fraction that is added to each progress interval, so that not all streams report at once. */
 const progressJitter = 0.1;
 
-/** Ready responses are sent together until they reach this size. The last of them is at most as large again. */
+/** Ready responses are batched until they reach this size. The last response may add at most the same size again. */
 const batchMaxBytes = pieceMaxBytes / 2;
-/** To read or to format an event takes about as long as to send so many bytes. */
+/** Reading or formatting an event takes about as long as sending this many bytes. */
 const eventWorkBytes = 2048;
 
 const sizeOf = (responses: JoinedMessages | null): number => responses?.contentBytes ?? 0;
@@ -118,7 +118,7 @@ export class WatchResponder {
     return piece.bytes.length === 0 ? null : piece;
   }
 
-  /** Sends `#large` piece by piece. A front that takes only whole messages gets those. */
+  /** Sends `#large` piece by piece. For a front that accepts only whole messages, it joins the pieces. */
   async *#sendLarge(notice: EventsNotice<ChangeSpan>): AsyncGenerator<JoinedMessages> {
     const { signal, sendsParts, watchFormat: format } = this.#context;
     const { messageMaxBytes, answers } = this.#parts;
@@ -176,7 +176,10 @@ export class WatchResponder {
     }
   }
 
-  /** This member may not have applied the latest permissions yet. Writes down what it will refuse. */
+  /**
+   * Catches up before a watcher is refused, because this member may not have applied the latest permissions yet. Writes
+   * an audit event if the watcher is still forbidden.
+   */
   async #catchUpBeforeRefusal(request: WatchCreateRequest): Promise<void> {
     if (this.#stream.mayWatch(request)) return;
     await this.#member.linearize(this.#context.call());

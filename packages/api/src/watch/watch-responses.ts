@@ -37,8 +37,9 @@ export interface WatchResponses {
 }
 
 /**
- * A protobuf message is a sequence of fields, so its parts can be encoded once and joined. Many watchers in succession
- * get the same events at the same revision, and their responses differ only in the watcher's id.
+ * Encodes watch responses for gRPC. A protobuf message is a sequence of fields, so its parts can be encoded once and
+ * joined. Many consecutive watchers get the same events at the same revision, and their responses differ only in the
+ * watcher's id.
  */
 export class GrpcResponses implements WatchResponses {
   readonly #writer = new BinaryWriter();
@@ -120,7 +121,9 @@ export function eventsResponse(
   return { ...emptyResponse, header: makeHeader(revision), watchId: watcher.id, fragment: isFragment };
 }
 
-/** The beginning of a gRPC message with a response, after which `eventBytes` of encoded events follow. */
+/**
+ * Encodes the beginning of a gRPC message: `response`, with a length that includes `eventBytes` of events to follow.
+ */
 export function responseHead(response: WatchResponse, eventBytes: number): Uint8Array {
   const head = new Uint8Array(
     WatchResponse.encode(response, new BinaryWriter().beginMessage()).endMessage().finish(),
@@ -144,7 +147,7 @@ const eventParts = new WeakMap<Event, Uint8Array>();
 function eventPart(event: Event): Uint8Array {
   let part = eventParts.get(event);
   if (part === undefined) {
-    // The writer's result is a part of a larger buffer, which would stay in memory as long as the event.
+    // Copy the writer's result: it is a view of a larger buffer, which would stay in memory as long as the event.
     part = new Uint8Array(encodePart({ events: [event] }));
     eventParts.set(event, part);
   }

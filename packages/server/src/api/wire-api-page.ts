@@ -17,7 +17,10 @@ const sessionErrors = {
   'session-shared': 'Fix the client: two writes had one sequence number.',
 } as const;
 
-/** Returns `docs/reference/wire-api.md` with its tables written anew. Each stands between two link definitions, which are not shown. */
+/**
+ * Returns `docs/reference/wire-api.md` with its tables regenerated. Each table stands between two Markdown link
+ * definitions, which are not rendered.
+ */
 export function withWireApiTables(page: string): string {
   const tables = { methods: methodTable(), errors: errorTable() };
   return Object.entries(tables).reduce((text, [name, table]) => {
