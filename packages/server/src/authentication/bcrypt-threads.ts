@@ -3,18 +3,18 @@ import type { Bcrypt, BcryptTask } from '@quorate/api/internal';
 import { ReplicaError } from '@quorate/replica';
 
 /**
- * Runs bcrypt in threads, because the library is JavaScript and would block the event loop. There is a thread for each task
- * that runs, so the caller limits their number.
+ * Runs bcrypt in worker threads, because the library is JavaScript and would block the event loop. Each running task
+ * has its own thread, so the caller must limit the number of tasks.
  */
 export class BcryptThreads implements Bcrypt {
-  /** Each thread that has not exited, with what waits for its answer. */
+  /** Each thread that has not exited, with the promise of its running task, or null if it is idle. */
   readonly #threads = new Map<Worker, PromiseWithResolvers<string> | null>();
   readonly #idle: Worker[] = [];
   #isClosed = false;
 
   /** Rejects with the error of a thread that fails, and with the ReplicaError `stopped` after `close`. */
   async hash(task: BcryptTask): Promise<string> {
-    // In the package, this module has the text of the library.
+    // Imported lazily, because in the published package this module contains the source of the bcrypt library.
     const { startThread } = await import('./start-thread.ts');
     if (this.#isClosed) throw stopped();
     const thread = this.#idle.pop() ?? this.#adopt(startThread('bcrypt-worker'));
@@ -29,7 +29,7 @@ export class BcryptThreads implements Bcrypt {
     await Promise.all(this.#idle.splice(0).map(async (thread) => thread.terminate()));
   }
 
-  /** Ends all threads, also in the middle of a task. */
+  /** Ends all threads, even in the middle of a task. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all(Array.from(this.#threads.keys(), async (thread) => thread.terminate()));

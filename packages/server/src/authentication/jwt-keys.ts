@@ -13,7 +13,7 @@ export type JwtKey = KeyObject | Uint8Array;
 export type JwtKeys = { readonly signing: JwtKey | null; readonly verifying: JwtKey };
 
 /**
- * Reads the files with the keys. As in etcd, the secret of HMAC is the whole private file, a line end included. Rejects
+ * Reads the key files. As in etcd, the HMAC secret is the whole private key file, including a trailing newline. Rejects
  * with a ServerError, `unusable-token-key`.
  */
 export async function readJwtKeys(
@@ -41,7 +41,7 @@ export async function readJwtKeys(
   throw unusableTokenKey('there is neither a private nor a public key');
 }
 
-/** Whether the secret is text that another editor would save as other bytes. */
+/** Whether the secret is text that another editor would save with different bytes. */
 function hasAdditionsOfEditor(secret: Buffer): boolean {
   const { text, problem } = decodeTextFile(secret);
   return problem === null && (text.endsWith('\n\n') || !secret.equals(Buffer.from(text)));

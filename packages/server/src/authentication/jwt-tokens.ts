@@ -13,8 +13,8 @@ import type { AuthToken } from '../configuration/auth-token.ts';
 import { type JwtKeys, readJwtKeys, unusableTokenKey } from './jwt-keys.ts';
 
 /**
- * JSON Web Tokens with etcd's claims: `username`, `revision` and `exp`. Other programs can check them with the public
- * key, and members of etcd with the same keys accept them. A token ends at its time, however much it is used.
+ * JSON Web Tokens with etcd's claims: `username`, `revision` and `exp`. Other programs can verify them with the public
+ * key, and etcd members with the same keys accept them. A token expires at `exp`, and using it does not extend it.
  */
 export class JwtTokens implements Tokens {
   readonly #signMethod: string;
@@ -73,7 +73,10 @@ export class JwtTokens implements Tokens {
     return token.length > tokenMaxLength ? null : this.#read(token);
   }
 
-  /** Signs a token and checks it. Without a private key, a wrong signature shows whether the public key can be used. */
+  /**
+   * Signs a token and verifies it. Without a private key, verifying a token with a wrong signature shows whether the
+   * public key is usable.
+   */
   async #tryKeys(): Promise<void> {
     const signMethod = this.#signMethod;
     const canSign = this.#keys.signing !== null;

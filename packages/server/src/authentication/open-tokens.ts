@@ -6,8 +6,8 @@ import type { ServerConfiguration } from '../configuration/server-configuration.
 export const importJwtTokens = importOnce(async () => import('./jwt-tokens.ts'));
 
 /**
- * Makes the tokens that the configuration asks for. `keys` is for simple tokens only. Rejects with a ServerError,
- * `unusable-token-key`.
+ * Creates the token issuer that the configuration asks for. `keys` is for simple tokens only. Rejects with a
+ * ServerError, `unusable-token-key`.
  */
 export async function openTokens(
   { authToken, authTokenTtl }: Pick<ServerConfiguration, 'authToken' | 'authTokenTtl'>,

@@ -5,7 +5,7 @@ import { startWorker } from '@quorate/protocol/internal';
 /** Node.js would reserve 512 MiB for the code of each thread, which `ulimit` counts. */
 const resourceLimits = { codeRangeSizeMb: 16 };
 
-/** Starts a thread. The package `quorate` contains the script instead: see release/inlined-files.ts. */
+/** Starts a thread. The published package `quorate` inlines the script instead: see release/inlined-files.ts. */
 export function startThread(script: 'bcrypt-worker'): Worker {
   // The script has the same type as this file: TypeScript in the repository, JavaScript in a package.
   const file = `./${script}${path.extname(import.meta.filename)}`;

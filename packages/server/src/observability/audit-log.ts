@@ -7,14 +7,14 @@ import { refuse } from './audit-file.ts';
 
 export type AuditLogOptions = {
   readonly path: string;
-  /** Gets the file whenever it is created. */
+  /** Becomes the owner of the file whenever the file is created. */
   readonly owner?: StoreOwner | null;
   readonly calls: AuditedCalls;
   readonly clock: Clock;
   readonly logger: Logger;
 };
 
-/** Lines that wait for the disk, in characters. As many again may be on their way. */
+/** The limit of the buffered lines, in characters. The same amount again may be in the write that is running. */
 const waitingMaxLength = 8 * 1024 * 1024;
 
 /** The time after which a failed write is retried. */
@@ -23,11 +23,11 @@ const retryMs = 1_000;
 /**
  * Appends a line of JSON to a file for each call.
  *
- * - The file is opened for each group of lines. It can be renamed, removed or emptied at any time, without a signal.
- * - When it cannot be written, for example because the disk is full, the member goes on serving. Lines wait in memory,
- *   and beyond a limit the newest are lost. The log of the member says so, and the file has a line `{"lost": NUMBER}`
- *   in their place.
- * - Lines are not flushed to the disk. A power loss may take those of the last seconds.
+ * - The file is opened for each batch of lines. It can be renamed, removed or truncated at any time, without a signal.
+ * - When the file cannot be written, for example because the disk is full, the member goes on serving. Lines are
+ *   buffered in memory, and beyond a limit the newest are dropped. The member's log says so, and the file gets a line
+ *   `{"lost": NUMBER}` in their place.
+ * - Lines are not flushed to the disk. A power loss may lose the lines of the last seconds.
  */
 export class AuditLog {
   readonly #options: AuditLogOptions;
@@ -35,7 +35,7 @@ export class AuditLog {
   #waitingLength = 0;
   /** Events that were lost since the last line. */
   #lost = 0;
-  /** What is not yet written of the lines that are on their way. */
+  /** The unwritten remainder of the batch that is being written. */
   #rest: Buffer = Buffer.alloc(0);
   #writing: Promise<void> | null = null;
   #retry: Timer | null = null;
@@ -67,7 +67,7 @@ export class AuditLog {
     this.#start();
   }
 
-  /** Writes what waits, if that is possible. Called when no calls run any more. */
+  /** Writes the buffered lines, if possible. Called when no calls run any more. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#retry?.cancel();
@@ -129,7 +129,7 @@ export class AuditLog {
     }
   }
 
-  /** Opens the file, and appends the lines that wait now. */
+  /** Opens the file, and appends the buffered lines. */
   async #append(): Promise<void> {
     const { path, owner } = this.#options;
     await owner?.createFile(path, 0o600);

@@ -1,6 +1,9 @@
 import { readOwn } from './memory-limit.ts';
 
-/** The most files and connections that this process may have open. Infinity if there is no limit, or it is unknown. */
+/**
+ * The maximum number of file descriptors that this process may have open. Infinity if there is no limit, or it is
+ * unknown.
+ */
 export function descriptorLimit(): number {
   if (process.platform === 'win32') return Infinity;
   if (process.platform === 'linux')
@@ -8,7 +11,7 @@ export function descriptorLimit(): number {
   return (reportedLimit ??= readReportedLimit());
 }
 
-/** A report takes some milliseconds, so it is made once. */
+/** Cached, because a diagnostic report of Node.js takes some milliseconds. */
 let reportedLimit: number | null = null;
 
 function readReportedLimit(): number {

@@ -1,6 +1,7 @@
 /**
- * `@quorate/server/internal/directory-sockets`: the sockets of a shared data directory, for those who connect to them. It loads
- * nothing of the server, and can change in any release. On Windows they are named pipes, and each file has the name of its pipe.
+ * `@quorate/server/internal/directory-sockets`: the sockets of a shared data directory, for the processes that connect
+ * to them. This module loads nothing of the server, and can change in any release. On Windows the sockets are named
+ * pipes, and each socket file contains the name of its pipe.
  */
 import { once } from 'node:events';
 import { constants } from 'node:fs';
@@ -13,22 +14,25 @@ import { codeOf } from '@quorate/protocol/internal/realms';
 export { withSocketPath };
 export { resolveLinks } from './resolve-links.ts';
 
-/** Serves the API, like a client URL. */
+/** The socket that serves the API, like a client URL. */
 export function clientSocketOf(dataDir: string): string {
   return join(dataDir, 'sockets', 'client.sock');
 }
 
-/** Sends the host's state. The end of a connection to it tells a process that the host has ended. */
+/** The socket that sends the host's state. When a connection to it closes, a process knows that the host has ended. */
 export function hostSocketOf(dataDir: string): string {
   return join(dataDir, 'sockets', 'host.sock');
 }
 
-/** A host that has handed over listens here until the next host is known. It sends the same as the host's socket. */
+/**
+ * A host that has handed over listens on this socket until the next host is known. It sends the same as the host's
+ * socket.
+ */
 export function handoverSocketOf(dataDir: string): string {
   return join(dataDir, 'sockets', 'handover.sock');
 }
 
-/** The result of an attempt to connect to the host. Only `nobody` says that there may be no host. */
+/** The result of an attempt to connect to the host. Only `nobody` means that there may be no host. */
 export type HostCall =
   | { readonly kind: 'connected'; readonly socket: Socket }
   | { readonly kind: 'queue-full' | 'no-descriptors' | 'nobody'; readonly error: unknown };
@@ -36,8 +40,9 @@ export type HostCall =
 /**
  * Connects to the host's socket. The caller owns the connection. Never rejects.
  *
- * A socket that this user may not open counts as `nobody`, because a killed process of another user leaves one behind. So does
- * a full queue on macOS, which refuses the connection. The lock decides in both cases.
+ * A socket that this user may not open counts as `nobody`, because a killed process of another user leaves such a
+ * socket behind. A full backlog on macOS also counts as `nobody`, because macOS refuses the connection. The directory's
+ * lock decides in both cases.
  */
 export async function callHost(dataDir: string, socketOf = hostSocketOf): Promise<HostCall> {
   try {

@@ -8,22 +8,22 @@ export type Space = { readonly freeBytes: number; readonly sizeBytes: number };
 type BlockCounts = Pick<StatsFs, 'bavail' | 'blocks' | 'bsize'> & { readonly frsize?: number };
 
 /**
- * Blocks are counted in `frsize`. `bsize` is the best size of a transfer: the same on most file systems, but 256 times as
- * much on a directory that Docker Desktop shares.
+ * Blocks are counted in units of `frsize`. `bsize` is the preferred I/O size: the same on most file systems, but 256
+ * times as large on a directory that Docker Desktop shares.
  */
 export function toSpace({ bavail, blocks, bsize, frsize = 0 }: BlockCounts): Space {
   const blockBytes = frsize > 0 ? frsize : bsize;
   return { freeBytes: bavail * blockBytes, sizeBytes: blocks * blockBytes };
 }
 
-/** Null if the file system does not tell. */
+/** Null if the file system does not report its space. */
 export async function readSpace(directory: string): Promise<Space | null> {
   return statfs(directory).then(toSpace, () => null);
 }
 
 /**
- * Remembers how much space a disk has. Nobody waits for the disk, which may hang: a reader gets the space at the reading
- * before.
+ * Caches the space of a disk. A read never waits for the disk, which may hang: it returns the last known value, and
+ * starts a refresh.
  */
 export class DiskSpace {
   readonly #directory: string;

@@ -14,12 +14,15 @@ const checkIntervalMs = 1_000;
 /** A process that merely asks for the lock can make one renewal fail. */
 const failedRenewalsMax = 3;
 const segmentPath = /\/(log|durability)\/\d{16}\.wal$/;
-/** A member has one of these. */
+/** The main file of each engine. A member has only one of them. */
 const engineFiles = ['state/store.sqlite', 'state/data.mdb', 'state/segments.manifest'];
-/** What must stay in the directory once it was seen there. These are replaced by renames, so only their names count. */
+/**
+ * The files and folders that must stay in the directory once they were seen there. They are replaced by renames, so
+ * only their names count.
+ */
 const lastingNames = ['identity.json', 'snapshot', 'state', ...engineFiles];
 
-/** Resolves to what tells a file from all others, or to null if there is none. Rejects if the disk does not say. */
+/** Resolves to a unique identity of a file, or to null if the file does not exist. Rejects on any other disk error. */
 export type IdentifyFile = (path: string) => Promise<string | null>;
 
 /** The directory that is locked through this file system. */
@@ -27,19 +30,24 @@ type Held = {
   readonly path: string;
   readonly lock: FileLock;
   readonly lockId: string | null;
-  /** The segments that the member has opened or made, and not removed. Null where the disk did not identify one. */
+  /**
+   * The WAL segments that the member has opened or created, and not removed, with their identities. An identity is null
+   * if it could not be read.
+   */
   readonly segments: Map<string, string | null>;
-  /** Those of `lastingNames` that were seen, as they were identified then. */
+  /** The entries of `lastingNames` that were seen, with their identities at that time. */
   readonly seen: Map<string, string>;
   failedRenewals: number;
 };
 
 /**
- * The disk of one member. It notices when the data directory that was locked through it is deleted, moved, replaced or
- * unmounted, in whole or in part. Writes to an open file succeed even then, but no start would find them.
+ * The file system of one member. It notices when the data directory that was locked through it is deleted, moved,
+ * replaced or unmounted, in whole or in part. Writes to an open file succeed even then, but a restart would not find
+ * them.
  *
- * It checks once a second and before each change of a name, and adds nothing to a write. After a loss it changes no name
- * in the directory, which may be another member's by now. An error or a delay of the disk is no loss.
+ * It checks once a second and before each change of a directory entry, and adds no cost to a write. After a loss it
+ * changes no entry in the directory, which may belong to another member by now. A disk error or a slow disk does not
+ * count as a loss.
  */
 export class GuardedFileSystem implements FileSystem {
   readonly #inner: FileSystem;
@@ -73,8 +81,9 @@ export class GuardedFileSystem implements FileSystem {
   }
 
   /**
-   * The loss of the directory if there is one, or else `failure`. Missing files can look like damage, and a member that
-   * repaired or replaced itself then would do so in a directory that is not its own. Never rejects.
+   * Returns the error for the loss of the directory if it is lost, and otherwise `failure`. Missing files can look like
+   * corruption, and a member that then repaired or replaced itself would do so in a directory that is not its own.
+   * Never rejects.
    */
   async explain(failure: Error): Promise<Error> {
     const checked = Promise.withResolvers<void>();
@@ -164,12 +173,12 @@ export class GuardedFileSystem implements FileSystem {
   }
 
   async #check(held: Held): Promise<void> {
-    // It looks twice, because a rename over a file is not atomic on every file system.
+    // Check twice, because a rename over a file is not atomic on every file system.
     const isSuspect = (await this.#tolerate(this.#findLoss(held))) !== null;
     if (isSuspect) this.#conclude(held, await this.#tolerate(this.#findLoss(held)));
   }
 
-  /** Says what is not as the member has left it. Null if there is nothing. */
+  /** Describes the first difference from how the member left the directory. Null if there is no difference. */
   async #findLoss(held: Held): Promise<string | null> {
     const { path, lock, segments, seen } = held;
     const ofLock = await this.#change(`${path}/lock`, held.lockId);
@@ -199,7 +208,10 @@ export class GuardedFileSystem implements FileSystem {
     return describeChange(path, await this.#identify(path), expectedId);
   }
 
-  /** Null if the disk gives no answer. The next check asks again, and a disk that has failed stops the member's writes. */
+  /**
+   * Returns null if the check fails with an error. The next check tries again, and a failed disk stops the member's
+   * writes anyway.
+   */
   async #tolerate(look: Promise<string | null>): Promise<string | null> {
     try {
       return await look;
@@ -227,7 +239,7 @@ function describeChange(path: string, id: string | null, expectedId: string | nu
     : `${path} is not the one that the member has opened`;
 }
 
-/** The number of an open file is not given to another one, even after the file was deleted. */
+/** Identifies a file by device and inode. The inode of an open file is not reused, even after the file was deleted. */
 export async function identifyFile(path: string): Promise<string | null> {
   try {
     const { dev, ino } = await stat(path, { bigint: true });

@@ -4,8 +4,9 @@ import { NodeFileSystem } from '@quorate/storage/node';
 import { callHost, lastHolderOf } from './directory-sockets.ts';
 
 /**
- * The real disk, on which a data directory also counts as locked while a host listens in it. The kernel's lock alone is not
- * enough: a host loses it when it copies its own directory, or when somebody deletes the file `lock`.
+ * The real file system, on which a data directory also counts as locked while a host listens on its socket. The
+ * kernel's lock alone is not enough: a host loses that lock when it copies its own directory, or when somebody deletes
+ * the file `lock`.
  */
 export class HostAwareFileSystem extends NodeFileSystem {
   override async lock(path: string): Promise<LockResult> {
@@ -26,7 +27,7 @@ export class HostAwareFileSystem extends NodeFileSystem {
 
 const unknownHolder = 'another process';
 
-/** Rejects with the error of the system if this process lacks the descriptor to find out. */
+/** Rejects with the system's error if this process has no free file descriptor for the connection. */
 async function hasHost(dataDir: string): Promise<boolean> {
   // On Windows a copy of the directory names the original's pipe. A lock is never lost there.
   if (process.platform === 'win32') return false;

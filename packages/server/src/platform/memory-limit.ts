@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 
-/** What the threads of an engine reserve and never touch. They start after the limit is read. */
+/** The address space that an engine's threads reserve and never touch. The threads start after the limit is read. */
 const threadsReserveBytes = 64 * 1024 * 1024;
 
 /** The most memory that this process can get, in bytes: that of the host, or the limit of its container or of `ulimit`. */
@@ -12,8 +12,9 @@ export function memoryLimitBytes(): number {
 }
 
 /**
- * What `ulimit -d` and `ulimit -v` leave, by the texts of /proc/self/limits and /proc/self/status. They also count the
- * hundreds of MiB that Node.js reserves and never touches. Infinity if there is no such limit.
+ * The memory that `ulimit -d` and `ulimit -v` leave, computed from the contents of /proc/self/limits and
+ * /proc/self/status. These limits also count the hundreds of MiB that Node.js reserves and never touches. Infinity if
+ * there is no such limit.
  */
 export function ulimitBytes(limits: string, status: string): number {
   const used = (name: string): number =>
@@ -24,7 +25,7 @@ export function ulimitBytes(limits: string, status: string): number {
   return left + used('RssAnon') - threadsReserveBytes;
 }
 
-/** Empty where there is no such file, as on other systems than Linux, or where the process may not read it. */
+/** Reads a file in /proc/self. Empty if the file does not exist, as on systems other than Linux, or may not be read. */
 export function readOwn(name: string): string {
   try {
     return readFileSync(`/proc/self/${name}`, 'utf8');

@@ -12,10 +12,13 @@ export type RenewalFileOptions = Pick<RenewalFile, 'hasOutsideOwners' | 'clockSt
   readonly creates: boolean;
 };
 
-/** `hrtime` counts from the boot only if it is further on than the process's own age. In Bun and Deno it begins with the process. */
+/**
+ * `hrtime` is taken to count from boot only if it exceeds the process's age by more than this. In Bun and Deno it
+ * starts with the process.
+ */
 const bootLeadMinMs = 1_000;
 
-/** The real renewal file. It has a descriptor of its own, because the writes of a `FileSystem` are flushed. */
+/** The real renewal file. It has its own file descriptor, because a `FileSystem` would flush each write. */
 export class NodeRenewalFile implements RenewalFile {
   readonly path: string;
   readonly found: Uint8Array;
@@ -88,7 +91,7 @@ export class NodeRenewalFile implements RenewalFile {
   }
 }
 
-/** See `MachineTime.bootId`. Only Linux has one, and a sandbox may hide it or put an empty file in its place. */
+/** See `MachineTime.bootId`. Only Linux has a boot id, and a sandbox may hide it or replace it with an empty file. */
 function readBootId(): number {
   if (process.platform !== 'linux') return 0;
   try {

@@ -2,8 +2,8 @@ import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
 /**
- * An absolute path without its symbolic links. The part that cannot be resolved stays as it is: it may not exist yet, and
- * whoever opens the path reports any other cause.
+ * Resolves the symbolic links in an absolute path. A part that cannot be resolved stays as it is: it may not exist yet,
+ * and the code that opens the path reports any other cause.
  */
 export async function resolveLinks(path: string): Promise<string> {
   const parent = dirname(path);

@@ -6,7 +6,10 @@ import type { Clock, Timer } from '@quorate/replica';
 /** The longest delay of Node's timers. A longer one would fire at once. */
 const timerMaxMs = 2 ** 31 - 1;
 
-/** The host's clocks and timers. They are imported, because the fake timers of a user's test replace the globals. */
+/**
+ * The host's clocks and timers. The timer functions are imported, because fake timers in a user's test replace the
+ * globals.
+ */
 export class SystemClock implements Clock {
   monotonicMs(): number {
     return performance.now();
@@ -20,7 +23,7 @@ export class SystemClock implements Clock {
     return uptime() * 1000;
   }
 
-  /** How long the event loop has waited for events. The replica asks that before it refuses writes in an overload. */
+  /** How long the event loop has been idle. The replica reads this before it refuses writes in an overload. */
   idleMs(): number {
     return performance.nodeTiming.idleTime;
   }

@@ -3,10 +3,13 @@ import { SystemClock } from './system-clock.ts';
 
 const checkEveryMs = 1_000;
 
-/** Watches the wall clock against the monotonic clock, until it is disposed. A suspension of the machine looks like a step ahead. */
+/**
+ * Compares the wall clock with the monotonic clock, until it is disposed. A suspended machine looks like a forward step
+ * of the wall clock.
+ */
 export class WallClockWatch implements Disposable {
   readonly #clock: Clock;
-  /** The lowest lead of the wall clock over the monotonic clock. */
+  /** The lowest offset of the wall clock from the monotonic clock so far. */
   #lowestMs = Infinity;
   #timer: Timer | null = null;
 
@@ -20,7 +23,9 @@ export class WallClockWatch implements Disposable {
     this.#clock = clock;
   }
 
-  /** By how much the wall clock is ahead of its earliest setting since the start, in milliseconds. Never negative. */
+  /**
+   * How far the wall clock has stepped forward from its lowest offset since the start, in milliseconds. Never negative.
+   */
   stepMs(): number {
     const leadMs = this.#clock.wallMs() - this.#clock.monotonicMs();
     this.#lowestMs = Math.min(this.#lowestMs, leadMs);

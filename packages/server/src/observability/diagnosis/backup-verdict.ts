@@ -1,12 +1,12 @@
 import type { BackupState, diagnostics } from '@quorate/protocol';
 import type { ChainCheck } from '@quorate/replica/internal';
 
-/** What a member has seen in its bucket just now. */
+/** The result of a member's listing of its bucket. */
 export type Listing = {
   readonly chain?: string;
   /** Null unless the member writes the backup. */
   readonly check?: ChainCheck | null;
-  /** Why it could not look. */
+  /** Why the bucket could not be listed. */
   readonly problem?: string;
 };
 
@@ -15,7 +15,10 @@ type Verdict = {
   readonly concerns: readonly diagnostics.Concern[];
 };
 
-/** Corrects what a member remembers of its backup by what the bucket has, so that it vouches for nothing that is gone. */
+/**
+ * Corrects the member's remembered backup state with the bucket's listing, so that the member does not report data as
+ * restorable that is gone.
+ */
 export function backupVerdict(backup: BackupState | undefined, { check, problem }: Listing): Verdict {
   const concern = (isFailure: boolean, text: string, advice: string) => [
     { check: 'backup', isFailure, text, advice },

@@ -24,14 +24,14 @@ type CheckedMember = {
   readonly security: MemberSecurity;
   readonly tokens: Tokens;
   readonly warnings: StandingWarnings;
-  /** What the start has warned about in the configuration, as far as it still holds. */
+  /** The warnings about the configuration that were logged at startup and still apply. */
   readonly mistakes: () => readonly string[];
   readonly slowRequests: SlowRequests | undefined;
   readonly directoryHost?: { concerns(): readonly diagnostics.Concern[] } | undefined;
   readonly bootstrapGuard?: { concerns(): readonly diagnostics.Concern[] } | undefined;
 };
 
-/** What a member knows about its own settings and troubles. Call `stop` at the end. */
+/** What a member knows about its own settings and problems. Call `stop` at the end. */
 export class Checkup {
   readonly failing: FailingChecks;
   readonly #member: CheckedMember;
@@ -46,7 +46,7 @@ export class Checkup {
     member.host.metrics.followChecks(() => this.failing.read());
   }
 
-  /** Kept until a file changes: the console asks every few seconds, and a list of CAs or revocations may be long. */
+  /** Cached until a file changes: the console asks every few seconds, and a list of CAs or revocations may be long. */
   settings(): Settings {
     const { configuration, security, tokens } = this.#member;
     const { clients, peers } = security.credentials();

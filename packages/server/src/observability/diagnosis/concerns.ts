@@ -7,19 +7,21 @@ export type Condition = {
   readonly nowMs: number;
   readonly expiries: readonly Expiry[];
   readonly isIsolated: boolean;
-  /** The explanation of each alarm STALE. */
+  /** The explanation of each STALE alarm. */
   readonly stale?: readonly string[];
-  /** Whether it trusts two cluster secrets. */
+  /** Whether the member trusts two cluster secrets. */
   readonly isRotating: boolean;
-  /** Whether it would look for its cluster after losing its data, but its list names none of the other members. */
+  /**
+   * Whether the member would look for its cluster after losing its data, but its initial cluster lists no other member.
+   */
   readonly listsNoPeer?: boolean;
-  /** Whether it has the option `start-empty`. */
+  /** Whether the member has the option `start-empty`. */
   readonly startsEmpty?: boolean;
   /** What the member keeps warning about. */
   readonly warnings: readonly string[];
 };
 
-/** Neither the log nor the alert warns earlier. */
+/** How long before its expiry a certificate is a concern. Neither the log nor the alert warns earlier. */
 const expiryWarningMs = 30 * 86_400_000;
 
 const isolation: diagnostics.Concern = {

@@ -25,14 +25,14 @@ export type DiagnosisOptions = {
   readonly backup?: () => BackupState | undefined;
   readonly history?: () => diagnostics.History | undefined;
   readonly checkup?: Checkup;
-  /** With these it finds out why a peer is not connected. */
+  /** Used to find out why a peer is not connected. */
   readonly links?: PeerLinks;
   readonly bucket?: { newestChain(clusterId: bigint, signal: AbortSignal): Promise<string> } | undefined;
 };
 
 /** The time that a peer has to answer a ping, in milliseconds. */
 const pingMaxMs = 2_000;
-/** The time that the disk has for its probe. With that of the pings, it fits into the five seconds of `quorate doctor`. */
+/** The timeout of the disk probe. Together with the ping timeout, it fits into the five seconds of `quorate doctor`. */
 const probeMaxMs = 2_500;
 
 /**
@@ -42,7 +42,7 @@ const probeMaxMs = 2_500;
 export class Diagnosis {
   readonly #options: DiagnosisOptions;
   #running: Promise<diagnostics.DiagnoseResponse> | null = null;
-  /** A probe that hangs holds a thread of the pool, so no other begins until it has ended. */
+  /** A probe that hangs holds a thread of Node's thread pool, so no other probe begins until it has ended. */
   #probing: Promise<diagnostics.Disk> | null = null;
   #listing: Promise<Listing> | null = null;
 
@@ -69,7 +69,7 @@ export class Diagnosis {
     const { memberId, configuration } = member.status();
     const others = configuration.addresses.filter(({ id }) => id !== memberId);
     const history = this.#options.history?.();
-    // Read with the start of the check, which covers nothing that is uploaded later.
+    // Read the backup state when the check of the bucket starts, because the check covers no later uploads.
     const remembered = this.#options.backup?.();
     const listing = this.#examineBucket();
     const peers = await Promise.all(others.map((peer) => this.#ping(peer)));
@@ -114,7 +114,7 @@ export class Diagnosis {
     );
   }
 
-  /** A member that has nothing to write does not know that its disk hangs, so the probe has a time limit too. */
+  /** A member that has nothing to write does not know that its disk hangs, so the probe has a timeout too. */
   async #examineDisk(): Promise<diagnostics.Disk> {
     const { member, fileSystem, dataDirectory } = this.#options;
     const hungDisk = hungDiskProblem(member);

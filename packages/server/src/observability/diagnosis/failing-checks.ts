@@ -2,22 +2,22 @@ import type { diagnostics } from '@quorate/protocol';
 import { probeLimits } from '@quorate/protocol/internal/findings';
 import type { Clock, Timer } from '@quorate/replica';
 
-/** What only an examination finds out. */
+/** The findings that need I/O, and so come only from an examination. */
 export type Examination = {
   readonly disk: Pick<diagnostics.Disk, 'problem' | 'flushUs'>;
   readonly peers: readonly Pick<diagnostics.Peer, 'clockOffsetUs' | 'roundTripUs'>[];
   readonly concerns: readonly diagnostics.Concern[];
 };
 
-/** These have a series while they pass, too. */
+/** These checks have a time series even while they pass. */
 const usualChecks = ['alarms', 'backup', 'certificate', 'clock', 'data', 'disk', 'flush'];
 
-/** An examination flushes a file and lists the bucket, so it is rare. After a failure there is one every minute. */
+/** An examination flushes a file and lists the bucket, so it runs rarely. After a failure it runs every minute. */
 const examineEveryMinutes = 5;
 
 /**
- * The checks of `quorate doctor` that fail at this member, for its metrics. Reading them does no I/O: a member whose metrics
- * are read examines itself in the background, until `stop`.
+ * The checks of `quorate doctor` that fail at this member, for its metrics. Reading them does no I/O: while its metrics
+ * are being scraped, the member examines itself in the background, until `stop`.
  */
 export class FailingChecks {
   readonly #clock: Clock;
@@ -47,7 +47,7 @@ export class FailingChecks {
     this.#timer = this.#clock.setTimer(60_000, tick);
   }
 
-  /** Takes the result of an examination, also of one that `quorate doctor` has asked for. */
+  /** Records the result of an examination, including one that `quorate doctor` has asked for. */
   note({ disk, peers, concerns }: Examination): void {
     const flushUs = disk.flushUs.toSorted((a, b) => a - b)[Math.floor(disk.flushUs.length / 2)] ?? 0;
     const offsetUs = Math.max(0, ...peers.map((peer) => Math.abs(peer.clockOffsetUs) - peer.roundTripUs / 2));

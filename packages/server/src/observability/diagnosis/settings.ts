@@ -14,7 +14,7 @@ export type Trust = {
   readonly peers: Trusted | null;
   /** The public ids of the cluster secrets. */
   readonly secretIds: readonly string[];
-  /** The public key of JSON Web Tokens. The checksum of a shared secret would help to guess it. */
+  /** The public key of JSON Web Tokens. An HMAC secret is left out, because its checksum would help to guess it. */
   readonly tokenKey?: string | undefined;
 };
 
@@ -61,14 +61,16 @@ export function settingsOf(configuration: ServerConfiguration, trust: Trust): Se
     { ...shared('clientSnapshotFormat', clientSnapshotFormat), effect: clientSnapshotFormat ?? 'quorate' },
     ...retentionSettings(configuration),
     ...backupSettings(configuration),
-    // Tells `quorate doctor` that nobody can join. Such a member is alone, so this is never compared.
+    // Tells `quorate doctor` that no member can join. Such a member has no peers, so this setting is never compared.
     ...(configuration.listenPeerUrls.length === 0
       ? [{ name: options.listenPeerUrls.name, effect: unset, argument: '' }]
       : []),
   ];
 }
 
-/** An option whose value is compared, and passed on unless it is the default. */
+/**
+ * The setting for an option that is compared between members, and passed on to a new member unless it is the default.
+ */
 function shared<Key extends OptionKey>(key: Key, value: StatedOptions[Key] | null | undefined): Setting {
   const { name, type, default: usual }: Option<unknown> & { readonly default?: unknown } = options[key];
   const format = (each: unknown): string => (each === undefined ? '' : type.format(each));
@@ -102,7 +104,7 @@ function sideSettings(
   ];
 }
 
-/** A renewed CA has another certificate, but the same key. */
+/** CAs are compared by public key, because a renewed CA has a new certificate but the same key. */
 function publicKeys(pem: string): readonly string[] {
   return (pem.match(/-----BEGIN [^]+?-----END .+/g) ?? []).map((block) =>
     new X509Certificate(block).publicKey.export({ type: 'spki', format: 'der' }).toString('hex'),
@@ -127,8 +129,8 @@ function retentionSettings({ autoCompaction: policy, usesDefaultRetention }: Ser
 
 function backupSettings(configuration: ServerConfiguration): Setting[] {
   const { continuousBackup: backup } = configuration;
-  // The backup's own report compares URL, key and retention. Hosts may reach one bucket in different ways, and one member
-  // with a backup-dir is enough.
+  // These options are passed on but not compared. The backup's own report compares URL, key and retention. Hosts may
+  // reach the same bucket in different ways, and one member with a backup-dir is enough.
   const passedOn = [
     shared('backupUrl', backup?.url),
     shared('backupKeyFile', backup?.keyFile),

@@ -3,7 +3,10 @@ import type { diagnostics } from '@quorate/protocol';
 import { setting } from '@quorate/protocol/internal';
 import type { Stage } from '@quorate/replica/internal';
 
-/** Requests are slow often if all of these are reached. One stall is not enough, however many requests it holds up. */
+/**
+ * Slow requests are a concern only if all of these thresholds are reached. One stall is not enough, however many
+ * requests it delays.
+ */
 const often = { count: 10, seconds: 5, timeShare: 0.1 };
 
 const adviceByStage: Readonly<Record<Stage, string>> = {

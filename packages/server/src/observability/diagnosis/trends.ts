@@ -34,7 +34,9 @@ export function readCounts({ replica, calls }: Pick<MetricSources, 'replica' | '
   };
 }
 
-/** Includes the bucket that contains the limit, as an alert's estimate of a quantile may. */
+/**
+ * Counts the values above `seconds`. Includes the bucket that contains the limit, as an alert's quantile estimate may.
+ */
 function countAbove({ counts, bounds }: Histogram, seconds: number): number {
   return sum([...counts].filter((_, index) => (bounds[index] ?? Infinity) > seconds));
 }
@@ -121,7 +123,7 @@ const rules: readonly Rule[] = [
 const minutesMax = Math.max(...rules.map(({ minutes }) => minutes));
 const queue = { above: 100, minutes: 5 };
 
-/** Finds what only shows over time. Reads the counters every minute, until `stop`. */
+/** Finds problems that show only over time. Samples the counters every minute, until `stop`. */
 export class Trends {
   readonly #clock: Clock;
   readonly #read: () => Counts;
@@ -145,7 +147,7 @@ export class Trends {
   }
 
   #judge({ check, count, of, above, minutes, what, advice }: Rule, now: Counts): diagnostics.Concern[] {
-    // A share needs its whole period: the first calls after a start are slow or fail.
+    // A ratio is judged only over a full period, because the first calls after a start are slow or fail.
     const before = this.#past[minutes] ?? (of === undefined ? this.#past.at(-1) : undefined);
     if (before === undefined) return [];
     const added = now[count] - before[count];

@@ -1,4 +1,4 @@
-// Not by name: an old Node.js must get as far as the check of its version.
+// A namespace import, because a named import would fail on an old Node.js before the check of its version runs.
 import * as util from 'node:util';
 
 /** A source file in a bundle. */
@@ -11,7 +11,10 @@ const filesOfLogger =
 // release/source-table.ts adds ` chunk,line,source` for each file. The one chunk of the executable has no name.
 const bundledFiles = parseTable('sources of the bundle:');
 
-/** The place of the logging call: folder, file and line, such as `cluster/publication.ts:84`. A bundle has no lines. */
+/**
+ * The location of the logging call: folder, file and line, such as `cluster/publication.ts:84`. In a bundle, the line
+ * is left out.
+ */
 export function findCaller(): string {
   for (const { scriptName, lineNumber } of util.getCallSites(framesMax)) {
     const script = scriptName.replaceAll('\\', '/');

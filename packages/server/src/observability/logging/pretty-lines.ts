@@ -10,7 +10,7 @@ type LogRecord = {
   readonly err?: { readonly type?: string; readonly message?: string; readonly stack?: string };
 };
 
-/** Errors that a programmer must examine. Only they are printed with their stack. */
+/** The error types that indicate a bug. Only these errors are printed with their stack. */
 const faults: ReadonlySet<string> = new Set([
   'AssertionError',
   'Error',

@@ -2,16 +2,17 @@ import type { Clock, Logger } from '@quorate/replica';
 
 const kindsMax = 64;
 const lengthMax = 1_000;
-/** A recurring warning is over after twice its interval of silence, but within these limits. */
+/** A recurring warning is over when it has not recurred for twice its interval, clamped to these limits. */
 const silenceMs = { min: 120_000, max: 2 * 86_400_000 };
 
 type Recurring = { readonly message: string; readonly timesMs: readonly number[] };
 
 /**
- * What a member keeps warning about, taken from its log at any log level, so that `quorate doctor` needs no rule for it.
+ * Tracks what a member keeps warning about. It reads the member's log lines, whatever the log level, so that
+ * `quorate doctor` needs no rule for each warning.
  *
  * - A line with the field `standing: KEY` counts until a line of any level has `resolved: KEY`.
- * - Any other warning or error counts while it recurs, from its third time on.
+ * - Any other warning or error counts while it recurs, from its third occurrence on.
  */
 export class StandingWarnings {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
@@ -22,7 +23,7 @@ export class StandingWarnings {
     this.#clock = clock;
   }
 
-  /** Returns a logger that passes every line on to this one. */
+  /** Returns a logger that records warnings here and forwards every line to `logger`. */
   observe(logger: Logger): Logger {
     const at = (level: Exclude<keyof Logger, 'child'>) => (fields: object, message: string) => {
       if ('resolved' in fields) this.#standing.delete(fields.resolved);
@@ -52,7 +53,7 @@ export class StandingWarnings {
 
   #record(fields: object, message: string): void {
     if ('standing' in fields) return setNewest(this.#standing, fields.standing, message);
-    // The diagnosis examines peers, expiry dates and slow requests itself, and so knows when they are in order again.
+    // The diagnosis examines peers, expiry dates and slow requests itself, and so knows when they have recovered.
     if ('peer' in fields || 'until' in fields || 'stage' in fields) return;
     const kind = message
       .split(/\W/)

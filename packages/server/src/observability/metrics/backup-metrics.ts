@@ -3,7 +3,7 @@ import type { SampledMetric } from './metric.ts';
 
 type Metric = SampledMetric<{ readonly replica: Pick<Replica, 'backupStatus'> }>;
 
-/** The metrics of the continuous backup. They have no value on a member without one. */
+/** The metrics of the continuous backup. They have no samples on a member without a continuous backup. */
 export const backupMetrics: readonly Metric[] = [
   metric(
     'gauge',

@@ -12,9 +12,9 @@ type Metric = SampledMetric<{ readonly calls: CallStatistics }>;
 type Counts = Pick<MethodCount, 'path' | 'kind' | 'started' | 'handled'>;
 
 /**
- * Prometheus computes a rate from two samples, so it misses the calls with which a series begins. The series of these
- * statuses therefore begin at 0: success, and the failures that etcd's alert rules and ours count. etcd does that for
- * every status, which would double the number of lines.
+ * Prometheus computes a rate from two samples, so it misses the calls in the first sample of a series. The series of
+ * these statuses therefore begin at 0: success, and the failures that etcd's alert rules and ours count. etcd does that
+ * for every status, which would double the number of lines.
  */
 const statusesFromStart: readonly (StatusName | 'ok')[] = [
   'ok',

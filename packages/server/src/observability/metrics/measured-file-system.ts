@@ -8,7 +8,7 @@ export type WriteMeter = {
   written(bytes: number): void;
 };
 
-/** Measures the writes to files in directories of this name. */
+/** Measures the writes to files whose parent directory is named `directoryName`. */
 export function measuredFileSystem(
   inner: FileSystem,
   clock: Clock,

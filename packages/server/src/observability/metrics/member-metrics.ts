@@ -16,7 +16,7 @@ import { backupMetrics } from './backup-metrics.ts';
 import { callMetrics } from './call-metrics.ts';
 import type { Sample, SampledMetric } from './metric.ts';
 
-/** The sources of the values. Only counters exist for metrics alone. */
+/** The sources of the metrics' values. Except for counters, nothing is kept only for the metrics. */
 export type MetricSources = {
   readonly replica: Pick<
     Replica,
@@ -31,7 +31,7 @@ export type MetricSources = {
   readonly peers: () => readonly PeerConnection[];
   readonly calls: CallStatistics;
   readonly certificates: () => readonly Expiry[];
-  /** Whether each check of `quorate doctor` that the member can make by itself fails. */
+  /** For each check of `quorate doctor` that the member can run by itself, whether the check fails. */
   readonly checks: () => ReadonlyMap<string, boolean>;
   /** The space on the disk of the data directory, or null if it is not known. */
   readonly space: () => Space | null;

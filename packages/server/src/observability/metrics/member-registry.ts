@@ -18,7 +18,7 @@ type DescribedMember = Pick<MetricSources, 'replica' | 'calls' | 'version' | 'sp
  * counted here as they happen.
  */
 export class MemberRegistry implements WriteMeter, CommitMeter {
-  /** Created at the first read, so that a member that nobody monitors does not run the library. */
+  /** Created at the first read, so that an unmonitored member does not run `prom-client`. */
   #registry: Registry | null = null;
   readonly #disk = {
     logFlushes: new Histogram(fineDurationBounds),
@@ -119,8 +119,8 @@ function registryOf(sources: MetricSources): Registry {
 let ofThisProcess: Registry | null = null;
 
 /**
- * The metrics that Node.js has about the process, shared by all members in it. Created on first use, because it then
- * observes the event loop and garbage collections.
+ * Node.js's metrics of the process, shared by all members in the process. The registry is created on first use, because
+ * from then on it observes the event loop and garbage collections.
  */
 function processRegistry(): Registry {
   if (ofThisProcess === null) {

@@ -8,12 +8,12 @@ export type SampledMetric<Sources> = {
   readonly name: string;
   readonly kind: 'gauge' | 'counter';
   readonly labels: readonly string[];
-  /** The text of `# HELP`. It has the unit. */
+  /** The text of `# HELP`. It states the unit. */
   readonly help: string;
   readonly read: (sources: Sources) => readonly Sample[];
 };
 
-/** The sum of some histograms with their labels. Label values need no escaping. */
+/** Histograms that are summed into one labelled series. Label values must not need escaping. */
 export type HistogramSample = {
   readonly labels?: Readonly<Record<string, string>>;
   readonly histograms: readonly Histogram[];
@@ -25,7 +25,7 @@ export type HistogramMetric<Sources> = {
   readonly kind: 'histogram';
   readonly labels: readonly string[];
   readonly help: string;
-  /** Upper bounds in the unit of the metric. The histograms must have them, too. */
+  /** Upper bounds in the unit of the metric. Each must also be a bound of the histograms. */
   readonly buckets: readonly number[];
   readonly read: (sources: Sources) => readonly HistogramSample[];
 };

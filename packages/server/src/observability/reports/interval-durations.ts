@@ -1,7 +1,9 @@
 import type { Histogram } from '@quorate/api/internal';
 import type { Durations } from '@quorate/protocol';
 
-/** Describes the durations that a histogram has counted since the last call of `next`. The histogram has seconds. */
+/**
+ * Summarizes the durations that a histogram has counted since the last call of `next`. The histogram's unit is seconds.
+ */
 export class IntervalDurations {
   readonly #histogram: Histogram;
   #before: readonly number[];

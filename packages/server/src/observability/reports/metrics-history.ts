@@ -3,15 +3,15 @@ import type { Sample } from '@quorate/protocol';
 import type { Clock, Replica, Timer } from '@quorate/replica';
 import { IntervalDurations } from './interval-durations.ts';
 
-/** What the samples are made of. All of it is counted for metrics anyway. */
+/** The sources of the samples. All of these values are counted for the metrics anyway. */
 export type MetricsHistorySources = {
   /** Puts and deletions that the member has applied since its start. */
   readonly changes: () => number;
-  /** Requests of clients, and writes to the log, in seconds. */
+  /** The latencies of client writes, client reads and log flushes, in seconds. */
   readonly writes: Histogram;
   readonly reads: Histogram;
   readonly flushes: Histogram;
-  /** Who leads. */
+  /** The current term and leader. */
   readonly status: () => Pick<ReturnType<Replica['status']>, 'term' | 'leader'>;
 };
 
