@@ -1,9 +1,13 @@
 // A worker or producer that is alone commits from its cache. These tests change the queue behind its back.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { QuorateClient } from '@quorate/client';
 import { type Job, Queue, Worker } from 'bullmq';
+import { openMember, restoreMember } from 'quorate';
 import { quorateBackend } from './bullmq.ts';
 import { startMember } from './testing/test-member.ts';
 
@@ -17,7 +21,7 @@ async function warmWorker(context: TestContext, { count = 100, priority = 0 } = 
   const queue = new Queue(name, options, factory());
   const worker = new Worker(name, null, options, factory());
   context.after(async () => Promise.all([queue.close(), worker.close()]));
-  const opts = { removeOnComplete: true, priority };
+  const opts = { removeOnComplete: true, removeOnFail: 5, priority };
   await queue.addBulk(Array.from({ length: count }, () => ({ name: 'job', data: 'first', opts })));
   const claim = async () => worker.getNextJob('token', { block: false });
   const transact = context.mock.method(QuorateClient.prototype, 'transact');
@@ -96,4 +100,75 @@ test('a worker that runs flat out from its cache lets a second one in', async (c
   };
   await Promise.all([runFirst(), runSecond()]);
   assert.ok(done.rounds < 20_000, 'the second worker got its jobs only after the first had stopped');
+});
+
+test('a retention from the cache keeps its number of jobs if others are removed while it counts', async (context) => {
+  const { queue, claim, held, transact } = await warmWorker(context);
+  let job = held;
+  const failNext = async () => {
+    await job.moveToFailed(new Error('failed'), 'token', false);
+    job = await claim();
+  };
+  for (let count = 0; count < 5; count += 1) await failNext();
+  for (const before = transact.mock.callCount(); transact.mock.callCount() === before; )
+    await job.updateProgress(1);
+  const failed = async () => (await queue.getFailed()).map(({ id }) => Number(id)).sort((a, b) => a - b);
+  const before = await failed();
+  const expected = [...before.slice(3), Number(job.id)];
+  const { count } = QuorateClient.prototype;
+  context.mock.method(QuorateClient.prototype, 'count').mock.mockImplementationOnce(async function (...args) {
+    const result = await count.apply(this, args);
+    for (const id of before.slice(0, 3)) await queue.remove(String(id));
+    return result;
+  });
+  await failNext();
+  assert.deepEqual(await failed(), expected);
+});
+
+test('a worker reads large jobs about once, also if they report their progress', async (context) => {
+  const { queue, claim, held } = await warmWorker(context, { count: 10 });
+  await queue.drain();
+  const [count, data] = [20, 'x'.repeat(200_000)];
+  for (let added = 0; added < count; added += 1) await queue.add('large', data);
+  const getMany = context.mock.method(QuorateClient.prototype, 'getMany');
+  for (let job = held; job !== undefined; job = await claim())
+    for (let progress = 0; progress < 10; progress += 1) await job.updateProgress(progress);
+  const entries = (await Promise.all(getMany.mock.calls.map((call) => call.result))).flat();
+  const reads = entries.filter((entry) => entry?.value.length > data.length).length;
+  assert.ok(reads > 0 && reads < 4 * count, `${reads} reads of ${count} jobs`);
+});
+
+test('a worker with a cache sees the jobs that a restore brings back', async (context) => {
+  const folder = await mkdtemp(join(tmpdir(), 'quorate-adapters-'));
+  const [file, engine] = [join(folder, 'backup'), 'memory'];
+  let member = await openMember({
+    dataDir: join(folder, 'old'),
+    engine,
+    listenClientUrls: ['http://127.0.0.1:0'],
+  });
+  const own = new QuorateClient({ endpoints: member.clientUrls, timeoutMs: 600_000 });
+  const backend = quorateBackend({ client: own, timeoutMs: 600_000 });
+  const [queue, worker] = [new Queue('q', options, backend), new Worker('q', null, options, backend)];
+  context.after(async () => {
+    await Promise.all([queue.close(), worker.close()]);
+    await own.close();
+    await member.close();
+    await rm(folder, { recursive: true });
+  });
+  await queue.addBulk(Array.from({ length: 150 }, () => ({ name: 'job', data: {} })));
+  await member.saveBackup(file);
+  const claim = async () => (await worker.getNextJob('token', { block: false })).id;
+  const transact = context.mock.method(QuorateClient.prototype, 'transact');
+  // After so many commits from the cache, the first one after the restore goes by `transact`, and keeps the cache.
+  for (let cached = 0; cached < 16; ) {
+    const before = transact.mock.callCount();
+    await claim();
+    cached = transact.mock.callCount() === before ? cached + 1 : 0;
+  }
+  const restored = { dataDir: join(folder, 'new'), engine, listenClientUrls: member.clientUrls };
+  await member.close();
+  await restoreMember(restored, { file, bumpRevision: 1_000_000 });
+  member = await openMember(restored);
+  assert.equal(await queue.getWaitingCount(), 150);
+  for (let id = 1; id <= 30; id += 1) assert.equal(await claim(), String(id));
 });

@@ -1,6 +1,6 @@
 import type { QuorateClient } from '@quorate/client';
 import { KeyReader } from './key-reader.ts';
-import type { KeySpan } from './key-span.ts';
+import { type KeySpan, spanOf } from './key-span.ts';
 import type { RangeBounds } from './range-bounds.ts';
 import type { Cached, Head, ReadCache } from './read-cache.ts';
 import { ReadChecks } from './read-checks.ts';
@@ -27,6 +27,7 @@ export class CachedSnapshot implements Snapshot {
   readonly #source: CachedSource;
   readonly #reader: KeyReader;
   readonly #entries = new Map<string, Promise<Cached>>();
+  readonly #heads = new Map<string, Promise<Head>>();
 
   constructor(source: CachedSource) {
     this.#source = source;
@@ -46,12 +47,14 @@ export class CachedSnapshot implements Snapshot {
     return text;
   }
 
+  pin(prefix: string): Promise<Head> {
+    const head = this.#heads.get(prefix) ?? this.#loadHead(prefix);
+    this.#heads.set(prefix, head);
+    return head;
+  }
+
   async *keys(span: KeySpan): AsyncGenerator<string, void> {
-    const { cache } = this.#source;
-    const isFromStart = span.from === span.prefix;
-    const known = isFromStart ? cache.head(span.prefix) : undefined;
-    const head = known !== undefined && isEnough(known) ? known : await this.#readHead(span);
-    if (isFromStart) cache.setHead(span.prefix, head);
+    const head = await (span.from === span.prefix ? this.pin(span.prefix) : this.#readHead(span));
     yield* this.checks.range(span, head.revision, head.keys);
     if (head.last !== null) throw new BeyondHead();
   }
@@ -70,6 +73,15 @@ export class CachedSnapshot implements Snapshot {
     for (const [index, each] of following.entries())
       this.#entries.set(each, reads[index + 1] as Promise<Cached>);
     return (await Promise.all(reads))[0] as Cached;
+  }
+
+  async #loadHead(prefix: string): Promise<Head> {
+    const { cache } = this.#source;
+    const known = cache.head(prefix);
+    const head =
+      known !== undefined && isEnough(known) ? known : await this.#readHead(spanOf(prefix, prefix));
+    cache.setHead(prefix, head);
+    return head;
   }
 
   async #readHead(span: KeySpan, mayBeBounded = true): Promise<Head> {

@@ -81,7 +81,7 @@ async function tryCached(batch: Batch): Promise<Attempt | null> {
   });
   if (attempt !== null && !attempt.draft.isEmpty) {
     const writes = attempt.draft.writes();
-    const conditions = snapshot.checks.conditions();
+    const conditions = [...snapshot.checks.conditions(), ...batch.cache.conditions()];
     const revision = await commitIf(client, conditions, writes.map(toOperation), { key: queue.meta, signal });
     if (revision !== null) {
       batch.cache.apply(writes, revision);
@@ -138,9 +138,11 @@ function needsLargeCommit({ operations }: Batch): boolean {
 
 async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean): Promise<Attempt> {
   const { client, queue, operations, signal, onlyDeletes } = batch;
-  // The count must not be older than the snapshot, which the first answer fixes.
-  const count = async (prefix: string): Promise<number> =>
-    meta.then(() => client.count({ prefix }, { signal }));
+  // The count must not be older than the keys that it is used with, or a retention would remove too many jobs.
+  const count = async (prefix: string): Promise<number> => {
+    await (snapshot.pin?.(prefix) ?? meta);
+    return client.count({ prefix }, { signal });
+  };
   const draft = new Draft({ snapshot, count, receiptIn: batch.needsReceipt ? queue : null, onlyDeletes });
   // Every commit checks `meta`, so a write to that key fences a commit whose outcome is unknown.
   const meta = draft.get(queue.meta);

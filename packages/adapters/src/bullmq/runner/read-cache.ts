@@ -1,3 +1,4 @@
+import { compare, type Comparison } from '@quorate/client';
 import { type QueueKeys, states } from '../store/layout.ts';
 import type { Write } from './draft.ts';
 import { isBefore } from './key-span.ts';
@@ -21,6 +22,8 @@ export class ReadCache {
   /** The oldest first. */
   readonly #entries = new Map<string, Cached>();
   readonly #heads = new Map<string, Head>();
+  /** The keys for events of the last commit from the cache, and of the commits since. */
+  #eventsKeys: string[] = [];
   #bytes = 0;
   /** About the size of the largest recent entry. */
   #largestBytes = aheadMaxBytes;
@@ -38,6 +41,8 @@ export class ReadCache {
     this.#delete(key);
     this.#entries.set(key, entry);
     this.#bytes += sizeOf(key, entry);
+    // After jobs have become smaller, more of them are read ahead again.
+    if (key.startsWith(this.#queue.job(''))) this.#largestBytes /= 2;
     this.#largestBytes = Math.max(this.#largestBytes, sizeOf(key, entry));
     for (const oldest of this.#entries.keys()) {
       if (this.#entries.size <= entriesMax && this.#bytes <= cacheMaxBytes) break;
@@ -72,8 +77,9 @@ export class ReadCache {
 
   /** Follows a commit. `revision` is null for one by `transact`, which does not tell it. */
   apply(writes: readonly Write[], revision: number | null): void {
-    // After jobs have become smaller, more of them are read ahead again.
-    this.#largestBytes = Math.max(1, this.#largestBytes / 2);
+    const events = writes.find(({ key, value }) => value !== null && key.startsWith(this.#queue.events));
+    if (events === undefined) return this.clear();
+    this.#eventsKeys = revision === null ? [...this.#eventsKeys, events.key] : [events.key];
     for (const { key, value } of writes) {
       if (value === null || revision === null) this.#delete(key);
       else if (this.#entries.has(key)) this.set(key, { text: value, modRevision: revision });
@@ -85,7 +91,16 @@ export class ReadCache {
     }
   }
 
+  /**
+   * These fail if a restore has undone a commit that the cache has followed. The checks of the reads would miss that,
+   * because a restore brings deleted keys back with their old revisions.
+   */
+  conditions(): Comparison[] {
+    return this.#eventsKeys.map((key) => compare(key, 'version', '>', 0));
+  }
+
   clear(): void {
+    this.#eventsKeys = [];
     this.#entries.clear();
     this.#heads.clear();
     this.#bytes = 0;

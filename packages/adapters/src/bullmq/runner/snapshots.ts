@@ -14,6 +14,8 @@ export type Snapshot = {
   /** A revision before the commit. */
   readonly revision: number;
   get(key: string, isChecked: boolean): Promise<string | null>;
+  /** Resolves when `keys` can no longer return a later state of an index. Without this method, the first `get` ensures that. */
+  pin?(prefix: string): Promise<unknown>;
   /** The keys of a range in order. Only those that are taken from the iterator are checked. */
   keys(span: KeySpan, expected: number): AsyncIterator<string, void>;
 };
