@@ -149,6 +149,7 @@ const sections: readonly Section[] = [
       'docs/internals/bullmq-layout.md',
       'docs/internals/shared-directories.md',
       'docs/internals/backup-checks.md',
+      'docs/internals/enforcing-limits.md',
       'packages/raft/DESIGN.md',
       'packages/replica/DESIGN.md',
       'packages/kv/DESIGN.md',
