@@ -12,7 +12,7 @@ body:
     id: doctor
     attributes:
       label: Output of quorate doctor
-      description: Run `npx quorate doctor` with your `--endpoints`, or with `--data-dir` for a shared store. The output has host names and paths, so remove what is private.
+      description: Run `quorate doctor` with your `--endpoints`, or with `--data-dir` for a shared store. In a project that has installed Quorate, the command is `node_modules/.bin/quorate`. The output has host names and paths, so remove what is private.
       render: text
   - type: input
     id: versions

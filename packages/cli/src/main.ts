@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import type { Program } from './command-line/context.ts';
 import { exitIfHung } from './command-line/force-exit.ts';
 import { ignoreHangupWithoutTerminal } from './command-line/hangup.ts';
@@ -33,6 +33,7 @@ function thisProgram(): Program {
   if (process.getBuiltinModule('node:sea')?.isSea()) return { file, args: [], name: process.argv0 };
   const isCheckout = import.meta.filename.endsWith('.ts');
   const command = join(import.meta.dirname, isCheckout ? '../../..' : '..', 'bin/quorate.js');
-  const isInPath = !isCheckout && env['npm_command'] !== 'exec';
-  return { file, args: [...process.execArgv, command], name: isInPath ? 'quorate' : 'npx quorate' };
+  // Outside a project, npx runs the package from its cache. There, `npx quorate` would fetch an unrelated package.
+  const isInProject = isCheckout || (env['npm_command'] === 'exec' && !command.split(sep).includes('_npx'));
+  return { file, args: [...process.execArgv, command], name: isInProject ? 'npx quorate' : 'quorate' };
 }

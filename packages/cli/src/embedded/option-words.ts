@@ -146,7 +146,7 @@ export class OptionWords {
       case 'restore':
         return 'restoreMember';
       case 'recover':
-        return 'run "npx quorate recover --force-new-cluster" on it';
+        return 'run "quorate recover --force-new-cluster" on it';
       case 'free-port':
         return `stop it, or choose another port. ${sharing}`;
     }

@@ -119,7 +119,10 @@ export class LocalCluster {
   #printLoss(plan: MemberPlan, reason: string): void {
     const why = this.#failures.get(plan.id) ?? reason;
     const file = relative(this.#options.context.directory, plan.configFile);
-    this.#print(`${plan.name} has ended: ${why}. Start it again in another terminal:`, 'yellow');
+    this.#print(
+      `${plan.name} has ended: ${why}. Start it again in another terminal${this.#whereCommandWorks()}:`,
+      'yellow',
+    );
     this.#line(`            ${this.#options.context.program.name} serve --config-file ${file}`);
     const left = this.#members.filter((member) => !member.isGone).length;
     const majority = Math.floor(this.#members.length / 2) + 1;
@@ -165,7 +168,8 @@ export class LocalCluster {
     if (caches.length > 0) {
       this.#line(`Clients of memcached can use ${caches.map((port) => `127.0.0.1:${port}`).join(', ')}.`);
     }
-    const where = plans[0]?.clientPort === defaultClientPort ? '' : ', in this directory';
+    const where =
+      plans[0]?.clientPort === defaultClientPort ? this.#whereCommandWorks() : ', in this directory';
     this.#line(`Try it in another terminal${where}:\n`);
     if (endpointsOf({}, context) !== endpoints) this.#line(exportLine({ QUORATE_ENDPOINTS: endpoints }));
     if (certificates !== null) {
@@ -216,6 +220,11 @@ export class LocalCluster {
   #print(text: string, colour: 'cyan' | 'green' | 'red' | 'yellow'): void {
     const time = new Date().toTimeString().slice(0, 8);
     this.#line(`${time}  ${styled(this.#options.context.stdout, colour, text)}`);
+  }
+
+  /** Outside the project, `npx quorate` would fetch an unrelated package. */
+  #whereCommandWorks(): string {
+    return this.#options.context.program.name.startsWith('npx ') ? ', in this directory' : '';
   }
 
   #line(text: string): void {

@@ -34,6 +34,6 @@ function findScript(): string {
 
 export function missingScript(): ConfigurationError {
   const message =
-    "the file of the member's thread is missing, as it is in a bundle: keep the package quorate external, with --external:quorate in esbuild, serverExternalPackages: ['quorate'] in Next.js, or externals in webpack, and install it beside the bundle";
+    "the file of the member's thread is missing, as it is in a bundle: keep the package quorate external, with --external:quorate in esbuild, serverExternalPackages: ['quorate'] in Next.js, or externals in webpack, and ship your project's node_modules/quorate with the bundle";
   return new ConfigurationError([{ source: 'thread', message }]);
 }
