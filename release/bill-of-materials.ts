@@ -12,6 +12,7 @@ export type Component = {
 };
 
 type NpmPackage = Pick<Library, 'name' | 'version' | 'license'>;
+type Product = NpmPackage & { readonly publishedName?: string };
 
 /** Trivy and Syft recognize the file by the end of this name. */
 export const billName = 'quorate.cdx.json';
@@ -20,8 +21,10 @@ export const billName = 'quorate.cdx.json';
  * The text of a CycloneDX file, which says that `product` contains these components. It has no time and no serial number,
  * so that every build of a commit gives the same bytes.
  */
-export function billOfMaterials(product: NpmPackage, components: readonly Component[]): string {
-  const own: Component = { ...npmComponent(product), type: 'application' };
+export function billOfMaterials(product: Product, components: readonly Component[]): string {
+  // Scanners look up the package URL, and `quorate` on npm is an unrelated package.
+  const name = product.publishedName ?? product.name;
+  const own: Component = { ...npmComponent({ ...product, name }), type: 'application' };
   const bill = {
     bomFormat: 'CycloneDX',
     specVersion: '1.5',

@@ -1,4 +1,4 @@
-// Packs every public package into dist/packages, and prints the files in the order in which to publish them.
+// Packs every public package into dist/packages, and prints the files, each after those that it depends on.
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import manifest from '../package.json' with { type: 'json' };

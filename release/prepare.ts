@@ -40,7 +40,7 @@ function main([version = '']: readonly string[]): void {
     cwd: root,
     stdio: ['ignore', 'ignore', 'inherit'],
   });
-  console.log(`All packages have version ${version}. CONTRIBUTING.md says how to publish them.`);
+  console.log(`All packages have version ${version}. release/README.md says how to publish a release.`);
   if (repository === undefined) {
     console.log('Provenance needs the address of the repository: set "repository" in package.json first.');
   }

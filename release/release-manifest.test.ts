@@ -25,6 +25,12 @@ test('a public package can be published by a newcomer to npm, and names its repo
   assert.equal(named['bugs'], 'https://example.com/a/b/issues');
 });
 
+test('the root keeps the plain address of the repository, which the next run reads', () => {
+  const repository = 'https://example.com/a/b';
+  const manifest = { name: 'one', version: '0.1.0', repository };
+  assert.equal(releaseManifest(manifest, '.', { ...release, repository }).repository, repository);
+});
+
 test('a private package gets nothing but the version', () => {
   const manifest = { name: 'one', version: '0.1.0', private: true };
   assert.deepEqual(releaseManifest(manifest, 'packages/one', release), { ...manifest, version: '0.2.0' });

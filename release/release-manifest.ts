@@ -4,6 +4,8 @@ export type Manifest = {
   readonly version: string;
   readonly private?: boolean;
   readonly repository?: string;
+  /** Only in the root: the name under which npm gets the package `quorate`. */
+  readonly publishedName?: string;
   readonly [field: string]: unknown;
 };
 
@@ -34,18 +36,20 @@ export function releaseManifest(manifest: Manifest, directory: string, release: 
     Object.assign(changed, {
       license: 'Apache-2.0',
       publishConfig: { access: 'public', provenance: true },
-      ...addressesOf(directory, release.repository),
+      // The root keeps the plain address, which the scripts and the site read. Its packed copy gets the long form.
+      ...(directory === '.' ? {} : addressesOf(directory, release.repository)),
     });
   }
   return { ...changed, name: manifest.name, version: release.version };
 }
 
 /** npm compares the repository with the one that the provenance names. */
-function addressesOf(directory: string, repository: string | undefined): Record<string, unknown> {
+export function addressesOf(directory: string, repository: string | undefined): Record<string, unknown> {
   if (repository === undefined) return {};
+  const isRoot = directory === '.';
   return {
-    homepage: `${repository}/tree/HEAD/${directory}#readme`,
+    homepage: isRoot ? `${repository}#readme` : `${repository}/tree/HEAD/${directory}#readme`,
     bugs: `${repository}/issues`,
-    repository: { type: 'git', url: `git+${repository}.git`, directory },
+    repository: { type: 'git', url: `git+${repository}.git`, ...(isRoot ? {} : { directory }) },
   };
 }

@@ -1,3 +1,4 @@
+# npm trusts this workflow by the name of its file. See release/README.md.
 name: Publish
 
 on:
@@ -8,17 +9,9 @@ permissions:
   contents: read
 
 jobs:
-  gate:
-    uses: ./.github/workflows/gate.yaml
-
-  publish:
-    needs: gate
+  check:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
-    permissions:
-      contents: read
-      # For the provenance of the packages.
-      id-token: write
+    timeout-minutes: 10
     steps:
       - uses: actions/checkout@v5
         with:
@@ -27,15 +20,36 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - name: Check that the tag names the version
-        run: test "$GITHUB_REF_NAME" = "v$(jq --raw-output .version package.json)"
+      - name: Check the tag, the repository and the published name
+        run: npm run release:check -- "$GITHUB_REF_NAME" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+
+  gate:
+    needs: check
+    uses: ./.github/workflows/gate.yaml
+
+  publish:
+    needs: gate
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    permissions:
+      contents: read
+      # For trusted publishing and the provenance.
+      id-token: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # Trusted publishing needs npm 11.5.1 or newer, which Node.js 22 does not include.
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ^24.5.0
+          package-manager-cache: false
       - run: npm ci
-      - run: npm run --silent release:pack >"$RUNNER_TEMP/packages"
-      - name: Publish the packages in order
-        shell: bash
+      - name: Give the package and the command the version of the tag, which may be a prerelease
+        run: npm pkg set "version=${GITHUB_REF_NAME#v}" --workspace=packages/cli --include-workspace-root
+      - name: Pack and publish
         run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#*:}:_authToken" "$NPM_TOKEN"
-          while read -r file; do npm publish "$file"; done <"$RUNNER_TEMP/packages"
+          file=$(npm run --silent release:pack-published)
+          npm publish "$file" --tag "$DIST_TAG"
         env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+          DIST_TAG: ${{ contains(github.ref_name, '-') && 'next' || 'latest' }}

@@ -1,10 +1,14 @@
 /** The ways to install and run the package `quorate`, other than the usual one of one-package.long.test.ts. */
 import assert from 'node:assert/strict';
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { packStaged } from '../../release/stage.ts';
+import { RunningCommand } from '../compatibility/harness/running-command.ts';
 import { runCommand, succeed } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
 import { checkConsole, checkManual, FirstSteps, supportedRuntimes } from './harness/first-steps.ts';
@@ -97,6 +101,13 @@ test('npm install -g and npx give the command', async () => {
     '--version',
   ];
   assert.match((await succeed('npx', npx, options)).stdout, /^\d+\.\d+\.\d+\n$/);
+
+  // No project has the package here, so a hint to run `npx quorate` would fetch an unrelated one.
+  const [cached = ''] = await readdir(at('npx/_npx'));
+  const command = at('npx/_npx', cached, 'node_modules/quorate/bin/quorate.js');
+  const asUnderNpx = ['env', 'npm_command=exec', process.execPath, command] as const;
+  await using up = new UpProcess(at('npx-data'), await freePortRange(2), 1, asUnderNpx);
+  assert.equal((await up.says(/^ *(.*) put greeting hello$/m))[1], 'quorate');
 });
 
 test('npm install -g of a git URL gives the command', async () => {
@@ -275,6 +286,46 @@ openMember({ dataDir: 'threaded', shared: true, thread: true }).then(async (memb
   await member.close();
 }, ({ message }) => console.log(message));
 `;
+
+const threadedHost = `import { openMember } from 'quorate';
+
+const { client } = await openMember({ dataDir: process.argv[2], shared: true, thread: true });
+await client.put('greeting', 'hello', { timeoutMs: 120_000 });
+console.log('ready');
+process.stdin.resume();
+`;
+
+test('a package with a scoped name works under the alias quorate, with a thread and the command', async () => {
+  const name = '@example/store';
+  await mkdir(at('unpacked'));
+  await succeed('tar', ['-xf', file, '--strip-components=1'], { directory: at('unpacked') });
+  const scoped = packStaged(at('unpacked'), at('scoped'), name);
+  const manifest = JSON.parse((await succeed('tar', ['-xOf', scoped, 'package/package.json'])).stdout);
+  assert.equal(manifest.name, name);
+
+  // An alias needs a registry. This one has only the scoped package.
+  const [port] = await freePorts(1);
+  const url = `http://127.0.0.1:${port}`;
+  const versions = { [manifest.version]: { ...manifest, dist: { tarball: `${url}/store.tgz` } } };
+  const bodies = new Map<string, string | Uint8Array>([
+    [`/${name}`, JSON.stringify({ name, versions, 'dist-tags': { latest: manifest.version } })],
+    ['/store.tgz', await readFile(scoped)],
+  ]);
+  await using registry = createServer((request, response) => {
+    const body = bodies.get(decodeURIComponent(request.url ?? ''));
+    response.writeHead(body === undefined ? 404 : 200).end(body);
+  });
+  await once(registry.listen(port, '127.0.0.1'), 'listening');
+  const flags = [`--registry=${url}`, '--noproxy=127.0.0.1', `--cache=${at('alias-cache')}`];
+  const { project } = await installInto(at('alias'), [...flags, `quorate@npm:${name}`]);
+
+  const dataDir = at('alias-data');
+  await writeFile(join(project, 'host.mjs'), threadedHost);
+  await using host = new RunningCommand(process.execPath, [join(project, 'host.mjs'), dataDir]);
+  await host.prints(/^ready$/m);
+  const get = ['--no-install', 'quorate', 'get', 'greeting', `--data-dir=${dataDir}`, '--timeout=120s'];
+  assert.equal((await succeed('npx', [...flags, ...get], { directory: project })).stdout, 'hello');
+});
 
 for (const format of ['esm', 'cjs']) {
   test(`a program that esbuild has bundled as ${format} runs without node_modules`, async () => {
