@@ -115,9 +115,10 @@ test('a retention from the cache keeps its number of jobs if others are removed 
   const failed = async () => (await queue.getFailed()).map(({ id }) => Number(id)).sort((a, b) => a - b);
   const before = await failed();
   const expected = [...before.slice(3), Number(job.id)];
-  const { count } = QuorateClient.prototype;
-  context.mock.method(QuorateClient.prototype, 'count').mock.mockImplementationOnce(async function (...args) {
-    const result = await count.apply(this, args);
+  const count = context.mock.method(QuorateClient.prototype, 'count');
+  count.mock.mockImplementationOnce(async function (...args) {
+    count.mock.restore();
+    const result = await this.count(...args);
     for (const id of before.slice(0, 3)) await queue.remove(String(id));
     return result;
   });
@@ -133,7 +134,7 @@ test('a worker reads large jobs about once, also if they report their progress',
   const getMany = context.mock.method(QuorateClient.prototype, 'getMany');
   for (let job = held; job !== undefined; job = await claim())
     for (let progress = 0; progress < 10; progress += 1) await job.updateProgress(progress);
-  const entries = (await Promise.all(getMany.mock.calls.map((call) => call.result))).flat();
+  const entries = (await Promise.all(getMany.mock.calls.map(async (call) => call.result))).flat();
   const reads = entries.filter((entry) => entry?.value.length > data.length).length;
   assert.ok(reads > 0 && reads < 4 * count, `${reads} reads of ${count} jobs`);
 });
