@@ -44,6 +44,19 @@ export const extraTopics: readonly ExtraTopic[] = [
     ],
   },
   {
+    name: 'neighbours',
+    tests: ['tests/system/neighbours.long.test.ts'],
+    sources: [
+      ...build,
+      ...sharedDirectory,
+      'packages/{protocol/src/realms,client/src/clock}.ts',
+      'packages/{protocol/src/start-worker,protocol/src/files/open-file,storage/src/node-file-system}.ts',
+      'packages/kv/src/{engine,snapshot}/*-{thread,worker,checkpointer}.ts',
+      'tests/system/neighbours/**',
+      'tests/system/harness/{installed-package,loopback-*}.ts',
+    ],
+  },
+  {
     name: 'windows',
     tests: ['tests/system/windows.long.test.ts'],
     sources: [

@@ -10,6 +10,7 @@ export const slowFiles: readonly string[] = [
   'tests/system/guides.long.test.ts',
   'tests/system/packages.long.test.ts',
   'tests/deploy/kubernetes.long.test.ts',
+  'tests/system/neighbours.long.test.ts',
   'tests/system/nestjs.long.test.ts',
   'tests/system/many-watchers.long.test.ts',
   'tests/deploy/installation.long.test.ts',
