@@ -60,7 +60,7 @@ function checkHoldings(holdings: readonly HoldingRecord[]): readonly Check[] {
   return [intervals, fencing];
 }
 
-function checkLevels(role: Role, samples: readonly SampleRecord[]): readonly Check[] {
+export function checkLevels(role: Role, samples: readonly SampleRecord[]): readonly Check[] {
   return sampledMeasures.map((measure) => {
     const life = samples.map((sample) => ({ seconds: sample.seconds, value: sample[measure] }));
     // A life of any length is judged, so that a short run does not pass unjudged.

@@ -42,7 +42,19 @@ export type SampleRecord = {
   readonly seconds: number;
 } & Readonly<Record<(typeof sampledMeasures)[number], number>>;
 
-export type JournalRecord = WriteRecord | HoldingRecord | RelianceRecord | RangeRecord | SampleRecord;
+/** What BullMQ has told a program: the outcome of a call that adds jobs, the end of a job, or a worker's error. */
+export type QueueRecord =
+  | { readonly type: 'add'; readonly unit: string; readonly outcome: 'acknowledged' | 'none' | 'unknown' }
+  | { readonly type: 'end'; readonly job: string; readonly state: string; readonly start: number }
+  | { readonly type: 'worker-error'; readonly queue: string; readonly message: string };
+
+export type JournalRecord =
+  | WriteRecord
+  | HoldingRecord
+  | RelianceRecord
+  | RangeRecord
+  | SampleRecord
+  | QueueRecord;
 
 const extension = '.journal';
 

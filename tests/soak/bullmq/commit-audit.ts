@@ -1,0 +1,216 @@
+import type { QuorateClient } from 'quorate';
+import { Check } from '../shared/check.ts';
+import { jobName, type Plan, rateLimit, type Run, schedulerIntervalMs } from './workload.ts';
+
+/** A key that a commit has written. docs/internals/bullmq-layout.md describes the keys and their values. */
+type Put = { readonly queue: string; readonly folder: string; readonly id: string; readonly value: string };
+type JobRecord = {
+  readonly data: Plan;
+  readonly opts: { readonly attempts: number; readonly delay?: number };
+  readonly timestamp: number;
+  readonly initial: { readonly schedulerId?: string; readonly parent?: { id: string; queueKey: string } };
+};
+type QueueEvent = { event: string; jobId?: string; returnvalue?: [Run]; failedReason?: string };
+
+export type AuditedJob = {
+  readonly name: string;
+  readonly record: JobRecord;
+  starts: number;
+  stalls: number;
+  /** The starts before an upsert replaced this job of a scheduler with a new one of the same id. */
+  replacedStarts: number;
+  /** The starts that were counted for the rate limit. */
+  limitedStarts: number;
+  endedChildren: number;
+  end: { readonly state: string; readonly start: number } | null;
+};
+
+/** Follows every commit to the queues. Workers remove finished jobs, so only the history shows what became of each. */
+export class CommitAudit {
+  readonly jobs: Map<string, AuditedJob> = new Map();
+  /** The units that were stored. */
+  readonly units: Set<string> = new Set();
+  /** For each scheduler, its latest job, and the number of its jobs that have ended. */
+  readonly schedulers: Map<string, { latest: AuditedJob; ends: number }> = new Map();
+  /** The last revision that was checked. The history must not be compacted beyond it. */
+  revision = 0;
+  /** The first problem that was found. */
+  problem: string | null = null;
+  /** Set this before the schedulers are removed. */
+  maySchedulersStop = false;
+  readonly checks = {
+    added: new Check('no call adds its jobs twice', 'calls'),
+    ended: new Check('no job starts or ends after its end', 'starts and ends'),
+    holder: new Check('only the latest claim ends a job', 'ends'),
+    attempts: new Check('a job gets exactly its attempts, and one more for each stall', 'jobs'),
+    delays: new Check('no delayed job starts early', 'jobs'),
+    whole: new Check('a flow or a bulk is stored whole, in one commit', 'flows and bulks'),
+    parents: new Check('a parent runs after its children, and reads all their results', 'starts and ends'),
+    stops: new Check('no scheduler stops', 'jobs with a successor'),
+    doubles: new Check('no scheduler doubles', 'jobs'),
+    rate: new Check('the rate limit holds', 'full windows'),
+  } as const;
+  #window = { count: 0, until: 0 };
+
+  /** Runs until the signal is aborted. */
+  async follow(client: QuorateClient, signal: AbortSignal): Promise<void> {
+    try {
+      for await (const { events } of client.watch({ prefix: '' }, { startRevision: 1, signal }).batches()) {
+        for (const [revision, changes] of Map.groupBy(events, ({ entry }) => entry.modRevision)) {
+          this.revision = revision;
+          const puts = changes.filter(({ type }) => type === 'put');
+          this.#checkCommit(puts.flatMap(({ entry }) => parsePut(entry.keyText(), entry.text())));
+        }
+      }
+    } catch (error) {
+      if (!signal.aborted) this.#observe(this.checks.ended, `the audit has failed with ${String(error)}`);
+    }
+  }
+
+  #checkCommit(puts: readonly Put[]): void {
+    const { job = [], status = [], events = [] } = Object.groupBy(puts, ({ folder }) => folder);
+    const added = job.map((put) => newJob(jobName(put.queue, put.id), JSON.parse(put.value) as JobRecord));
+    for (const [unit, jobs] of Map.groupBy(added, ({ record }) => record.data.unit)) {
+      if (jobs[0]?.record.initial.schedulerId === undefined) this.#checkUnit(unit, jobs);
+      else for (const scheduled of jobs) this.#checkScheduled(unit, scheduled);
+    }
+    for (const put of status) if (put.queue === 'limited') this.#checkRate(put);
+    for (const { queue, value } of events)
+      for (const event of parseEvents(value)) this.#checkEvent(jobName(queue, event.jobId), event);
+  }
+
+  #checkUnit(unit: string, jobs: readonly AuditedJob[]): void {
+    const size = jobs[0]?.record.data.size ?? 0;
+    if (size > 1)
+      this.#observe(this.checks.whole, jobs.length !== size && `${unit} has ${jobs.length} of ${size} jobs`);
+    const isKnown =
+      this.units.has(unit) || jobs.length > size || jobs.some(({ name }) => this.jobs.has(name));
+    this.#observe(this.checks.added, isKnown && `${unit} or one of its ids is stored again`);
+    this.units.add(unit);
+    for (const job of jobs) this.jobs.set(job.name, job);
+  }
+
+  /** A scheduler's jobs form one chain: each is added after the one before has started, and is due at least an interval later. */
+  #checkScheduled(scheduler: string, job: AuditedJob): void {
+    const { latest, ends = 0 } = this.schedulers.get(scheduler) ?? {};
+    if (latest?.name === job.name && latest.end === null) {
+      latest.replacedStarts = latest.starts;
+      return;
+    }
+    if (latest !== undefined) {
+      // The distance need not be a multiple: as with Redis, an upsert after a missed time moves the phase.
+      const isNext = latest.starts > 0 && slotOf(job) - slotOf(latest) >= schedulerIntervalMs;
+      const problem = `${job.name} follows ${latest.name}, which has started ${latest.starts} times`;
+      this.#observe(this.checks.doubles, !isNext && problem);
+    }
+    this.jobs.set(job.name, job);
+    this.schedulers.set(scheduler, { latest: job, ends });
+  }
+
+  /** As in Redis, a window of the rate limit opens with the first start after the last window. */
+  #checkRate({ queue, id, value }: Put): void {
+    const job = this.jobs.get(jobName(queue, id));
+    const { attemptsStarted = 0, processedOn = 0 } = JSON.parse(value) as Record<string, number>;
+    if (job === undefined || attemptsStarted === job.limitedStarts) return;
+    job.limitedStarts = attemptsStarted;
+    if (processedOn >= this.#window.until)
+      this.#window = { count: 0, until: processedOn + rateLimit.duration };
+    const count = (this.#window.count += 1);
+    if (count >= rateLimit.max)
+      this.#observe(this.checks.rate, count > rateLimit.max && `${job.name} is start ${count} of its window`);
+  }
+
+  #checkEvent(name: string, { event, returnvalue, failedReason = '' }: QueueEvent): void {
+    if (event === 'removed' && this.maySchedulersStop) this.jobs.delete(name);
+    if (!['active', 'stalled', 'completed', 'failed'].includes(event)) return;
+    const job = this.jobs.get(name);
+    if (job === undefined) return this.#observe(this.checks.ended, `the unknown job ${name} is ${event}`);
+    this.#observe(this.checks.ended, job.end !== null && `${name} is ${event} after it has ${job.end.state}`);
+    if (event === 'stalled') job.stalls += 1;
+    else if (event === 'active') this.#checkStart(job);
+    else this.#checkEnd(job, event, returnvalue?.[0] ?? parseFailure(failedReason));
+  }
+
+  #checkStart(job: AuditedJob): void {
+    const { name, record, endedChildren } = job;
+    job.starts += 1;
+    if (record.data.children > 0) {
+      const problem = `${name} starts after ${endedChildren} of ${record.data.children} children`;
+      this.#observe(this.checks.parents, endedChildren !== record.data.children && problem);
+    }
+    // The job has started before its commit is seen here, so a slow machine cannot fail this check.
+    const earlyMs = record.timestamp + (record.opts.delay ?? 0) - Date.now();
+    if (job.starts === 1 && record.opts.delay)
+      this.#observe(this.checks.delays, earlyMs > 0 && `${name} starts ${earlyMs} ms early`);
+  }
+
+  #checkEnd(job: AuditedJob, state: string, run: Run | string): void {
+    const { name, record, starts, stalls } = job;
+    if (typeof run === 'string') return this.#observe(this.checks.attempts, `${name} has failed with ${run}`);
+    const { data, opts, initial } = record;
+    job.end = { state, start: run.start };
+    const isHolder = run.start === starts - job.replacedStarts;
+    this.#observe(this.checks.holder, !isHolder && `start ${run.start} of ${starts} has ended ${name}`);
+    const expected =
+      data.failures < opts.attempts ? `completed in ${data.failures + 1}` : `failed in ${opts.attempts}`;
+    const actual = `${state} in ${starts - stalls}`;
+    this.#observe(this.checks.attempts, actual !== expected && `${name} has ${actual}, not ${expected}`);
+    if (data.children > 0) {
+      const problem = `${name} has read ${run.children} of ${data.children} children`;
+      this.#observe(this.checks.parents, run.children !== data.children && problem);
+    }
+    const parent =
+      initial.parent && this.jobs.get(jobName(queueOf(initial.parent.queueKey), initial.parent.id));
+    if (parent !== undefined) parent.endedChildren += 1;
+    const scheduler = this.schedulers.get(data.unit);
+    if (scheduler === undefined || this.maySchedulersStop) return;
+    scheduler.ends += 1;
+    this.#observe(this.checks.stops, scheduler.latest === job && `${name} has ended without a successor`);
+  }
+
+  #observe(check: Check, problem: string | false): void {
+    const located = problem === false ? null : `${problem}, at revision ${this.revision}`;
+    check.observe(located);
+    this.problem ??= located;
+  }
+}
+
+function newJob(name: string, record: JobRecord): AuditedJob {
+  return {
+    name,
+    record,
+    starts: 0,
+    stalls: 0,
+    replacedStarts: 0,
+    limitedStarts: 0,
+    endedChildren: 0,
+    end: null,
+  };
+}
+
+/** The id of a scheduler's job ends with its due time. */
+function slotOf({ name }: AuditedJob): number {
+  return Number(name.split(':').at(-1));
+}
+
+function queueOf(qualifiedName: string): string {
+  return qualifiedName.replace('bull:', '');
+}
+
+function parsePut(key: string, value: string): Put[] {
+  const [, queue, folder, id] = key.split('/');
+  if (queue === undefined || folder === undefined || id === undefined) return [];
+  return [{ queue: queueOf(queue), folder, id, value }];
+}
+
+/** The most frequent events are stored as lists of their values. */
+function parseEvents(value: string): QueueEvent[] {
+  return (JSON.parse(value || '[]') as (QueueEvent | [string, string, [Run]])[]).map((event) =>
+    Array.isArray(event) ? { event: event[0], jobId: event[1], returnvalue: event[2] } : event,
+  );
+}
+
+/** Returns the text itself if it is not from a planned failure. */
+function parseFailure(reason: string): Run | string {
+  return reason.startsWith('{') ? (JSON.parse(reason) as Run) : reason;
+}

@@ -1,0 +1,44 @@
+import type { QuorateClient } from 'quorate';
+import { Check } from '../shared/check.ts';
+import { readJournals } from '../shared/journal.ts';
+import type { CommitAudit } from './commit-audit.ts';
+import { jobName } from './workload.ts';
+
+const lostJob = /^(?:Missing lock|Missing key|Lock mismatch|could not renew lock) for job ([\w:-]+)/;
+/** The keys that a queue keeps without jobs and schedulers. A killed worker's entry lasts until its lease ends. */
+const lastingKey = /^bullmq\/bull:\w+\/(?:meta$|counters$|limiter$|events\/|clients\/)/;
+
+/** Compares what the programs were told with what was committed. The queues must be empty, and the audit up to date. */
+export async function checkOutcomes(directory: string, audit: CommitAudit): Promise<readonly Check[]> {
+  const stored = new Check('every acknowledged job is stored, and none with the outcome none', 'calls');
+  for (const { unit, outcome } of await readJournals(directory, 'add')) {
+    if (outcome === 'unknown') continue;
+    const isRight = audit.units.has(unit) === (outcome === 'acknowledged');
+    stored.observe(isRight ? null : `${unit} has the outcome ${outcome}, but the store disagrees`);
+  }
+  const ended = new Check('every stored job ends', 'jobs');
+  for (const { name, end } of audit.jobs.values())
+    ended.observe(end === null ? `${name} has not ended` : null);
+  const reported = new Check('workers report only stored ends, each at most once', 'ends');
+  const unreported = new Map(Array.from(audit.jobs.values(), ({ name, end }) => [name, end]));
+  for (const report of await readJournals(directory, 'end')) {
+    const end = unreported.get(report.job);
+    unreported.delete(report.job);
+    const isRight = end?.state === report.state && end.start === report.start;
+    reported.observe(isRight ? null : `${JSON.stringify(report)} is reported, for ${JSON.stringify(end)}`);
+  }
+  const errors = new Check("a worker's only error is the loss of a job that has stalled", 'errors');
+  for (const { queue, message } of await readJournals(directory, 'worker-error')) {
+    const stalls = audit.jobs.get(jobName(queue, lostJob.exec(message)?.[1]))?.stalls ?? 0;
+    errors.observe(stalls > 0 ? null : `${queue}: ${message}`);
+  }
+  return [stored, ended, reported, errors];
+}
+
+/** All jobs and schedulers must have been removed. */
+export async function checkLeftovers(client: QuorateClient): Promise<Check> {
+  const check = new Check('removed jobs and schedulers leave no key', 'keys');
+  for await (const entry of client.range({ prefix: '' }, { keysOnly: true }))
+    check.observe(lastingKey.test(entry.keyText()) ? null : `${entry.keyText()} is left`);
+  return check;
+}
