@@ -84,3 +84,5 @@ const commands = {
 export type ProgramCommands = typeof commands;
 
 serveCommands(commands);
+// A run that is killed cannot end its processes.
+process.once('disconnect', () => process.exit(1));
