@@ -10,7 +10,7 @@ export const hedgingMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${client}/transport/call-failure.ts`,
-        find: '// No member takes such a request.',
+        find: '// Every member refuses such a request.',
         replace: "'too-many-operations',",
       },
     ],
