@@ -83,6 +83,12 @@ export function toStorageError(error: unknown, doing: string, file: string): Sto
         `too many files and connections are open while ${doing} ${file}: raise the limit (ulimit -n, LimitNOFILE) or find what leaves them open, then start the member again; nothing acknowledged is lost (${reason})`,
         { file, cause: error },
       );
+    case 'ERR_ACCESS_DENIED':
+      return new StorageError(
+        'disk-failed',
+        `the permission model of Node.js forbids a call while ${doing} ${file}: allow the call if Node.js has a flag for it, or run without --permission (${reason})`,
+        { file, cause: error },
+      );
     default:
       return new StorageError(
         'disk-failed',
