@@ -131,6 +131,8 @@ export class SharedHost implements DirectoryHost, GuestObserver {
   serve(accept: ((socket: Socket) => void) | null): void {
     this.#accept = accept;
     if (accept === null) return;
+    // Until now the member may have waited for others, without a folder `state`. A script may close it before it is ready.
+    this.#recording = this.#recordBackup();
     for (const socket of this.#waiting) accept(socket.setTimeout(0));
     this.#waiting.clear();
   }
@@ -211,8 +213,6 @@ export class SharedHost implements DirectoryHost, GuestObserver {
     void failed.then((failure) => this.#fail(failure));
     void ready.then(() => {
       this.#isReady = this.#stop === null && !signal.aborted;
-      // A member that waits for others has no folder `state` yet.
-      if (this.#isReady) this.#recording = this.#recordBackup();
       this.#publish();
     });
     this.#publish();

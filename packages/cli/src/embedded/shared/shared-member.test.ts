@@ -441,3 +441,9 @@ test('a directory whose data was discarded is empty enough for a restore', async
   await restoreMember({ dataDir }, { file });
   assert.equal((await (await open()).client.get('key', patient))?.text(), 'value');
 });
+
+test('the directory remembers the backup of a host that closes before it is ready', async (context) => {
+  const { open, directory, dataDir } = await setUp(context);
+  await (await open({ settings: { 'backup-dir': join(directory, 'backup') } })).close();
+  assert.equal(existsSync(join(dataDir, 'state/had-backup')), true);
+});
