@@ -191,6 +191,51 @@ describe('a BullMQ worker in an outage', () => {
     });
   }
 
+  it('keeps a job that was too new for the renewal that has waited through the outage', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      const holder = startWorker(cluster, 'holder', { concurrency: 2 });
+      await call(async (queue) => queue.add('old', {}));
+      await holder.run(0);
+      // BullMQ renews every 7.5 seconds, but leaves out the jobs that it has claimed since the last time.
+      await ended(
+        cluster,
+        atCommit(cluster, `${root}status/1`, () => undefined),
+      );
+      await cluster.advance(1_000);
+      await call(async (queue) => queue.add('new', {}));
+      await holder.run(1);
+      isolateMembers(cluster);
+      await cluster.advance(60_000);
+      await endOutage(cluster);
+      await cluster.advance(30_000);
+      for (const { resolve } of holder.started) resolve('done');
+      await cluster.advance(1_000);
+      assert.deepEqual([holder.reported, holder.program.errors], [['completed 1', 'completed 2'], []]);
+    });
+  });
+
+  it('keeps a job that it has not started, because its next claim has waited through the outage', async () => {
+    // BullMQ renews every 7.5 seconds, so one of these outages ends long before the next renewal.
+    for (const outageMs of [60_000, 62_000, 64_000, 66_000]) {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster);
+        await call(async (queue) => queue.addBulk(['a', 'b'].map((name) => ({ name, data: {} }))));
+        const cut = atCommit(cluster, `${root}status/2`, () => isolateMembers(cluster));
+        await cluster.advance(100);
+        const holder = startWorker(cluster, 'holder', { concurrency: 2 });
+        await ended(cluster, cut);
+        await cluster.advance(outageMs);
+        assert.equal(holder.started.length, 0);
+        await endOutage(cluster);
+        await cluster.advance(30_000);
+        for (const { resolve } of holder.started) resolve('done');
+        await cluster.advance(1_000);
+        assert.deepEqual([holder.reported, holder.program.errors], [['completed 1', 'completed 2'], []]);
+      });
+    }
+  });
+
   for (const meanwhile of [
     'nothing happens',
     'the events are trimmed',

@@ -7,6 +7,7 @@ import type {
   MoveToWaitingChildrenOpts,
   RetryJobOpts,
 } from 'bullmq';
+import { HeldClaims, isLate } from './background/held-claims.ts';
 import { StalledCheck } from './background/stalled-check.ts';
 import { waitForJob, type WakeUp } from './background/wait-for-job.ts';
 import { briefly, shutdownWaitMs } from './connection.ts';
@@ -39,6 +40,7 @@ type FailureFields = { readonly failedReason?: unknown; readonly stacktrace?: st
 
 /** The methods of BullMQ's backend that claim, hold and finish jobs. `IQueueBackend` has their contracts. */
 export abstract class WorkingBackend extends ReadingBackend {
+  readonly #claims = new HeldClaims();
   #blocking = newBlocking();
   #started: Promise<void> | null = null;
   #stalledCheck: StalledCheck | null = null;
@@ -73,7 +75,9 @@ export abstract class WorkingBackend extends ReadingBackend {
       const startMs = performance.now();
       const claimed = await this.#claim(this.#claimant(token, name), step >= promotionStepsMax, signal);
       // During a shutdown, a renewal could wait through another outage.
-      const next = signal.aborted ? claimed : await this.#confirm(claimed, token, startMs);
+      const [next] = signal.aborted
+        ? [claimed]
+        : await Promise.all([this.#confirm(claimed, token, startMs), this.#renewAfterOutage(startMs)]);
       if (next !== null || signal.aborted) return next ?? [null, 0, 0, 0];
     }
   }
@@ -116,7 +120,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     const changes = failureOf(options.fieldsToUpdate);
     const next = this.#nextClaimant(token, options.fetchNext);
     const delaying = delayJob(
-      this.#held(id, token),
+      this.#release(id, token),
       { from, delay },
       { changes, countsAttempt: !options.skipAttempt, next },
     );
@@ -125,7 +129,7 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   async retryJob(id: string, isFirst: boolean, token = '0', options: RetryJobOpts = {}): Promise<void> {
-    await this.submit(retryJob(this.#held(id, token), isFirst, failureOf(options.fieldsToUpdate)));
+    await this.submit(retryJob(this.#release(id, token), isFirst, failureOf(options.fieldsToUpdate)));
   }
 
   async moveToWaitingChildren(
@@ -133,26 +137,36 @@ export abstract class WorkingBackend extends ReadingBackend {
     token: string,
     { child }: MoveToWaitingChildrenOpts = {},
   ): Promise<boolean> {
-    return this.submit(awaitChildren(this.#held(id, token), child && `${child.queue}:${child.id}`));
+    const isMoved = await this.submit(
+      awaitChildren(this.#held(id, token), child && `${child.queue}:${child.id}`),
+    );
+    if (isMoved) this.#claims.remove(id, token);
+    return isMoved;
   }
 
   async moveJobFromActiveToWait(id: string, token = '0'): Promise<number> {
-    return this.submit(returnJob(this.#held(id, token)));
+    return this.submit(returnJob(this.#release(id, token)));
   }
 
   async extendLock(id: string, token: string, durationMs: number): Promise<number> {
     for (let renewals = 1; ; renewals += 1) {
       const startMs = performance.now();
-      // If only a repeated renewal fails, the job's own completion has usually come in between.
-      if (!(await this.submit(renewClaim(this.#held(id, token), durationMs)))) return renewals === 1 ? 0 : 1;
+      this.#claims.update({ id, token, durationMs, sinceMs: startMs });
+      if (!(await this.submit(renewClaim(this.#held(id, token), durationMs)))) {
+        this.#claims.remove(id, token);
+        // If only a repeated renewal fails, the job's own completion has usually come in between.
+        return renewals === 1 ? 0 : 1;
+      }
       if (renewals === lateRenewalsMax || !isLate(startMs, durationMs)) return 1;
     }
   }
 
   async extendLocks(ids: string[], tokens: string[], durationMs: number): Promise<string[]> {
+    const startMs = performance.now();
     const renewed = await Promise.all(
       ids.map(async (id, index) => this.extendLock(id, tokens[index] ?? '', durationMs)),
     );
+    await this.#renewAfterOutage(startMs);
     return ids.filter((_, index) => renewed[index] === 0);
   }
 
@@ -213,7 +227,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     const startMs = performance.now();
     const { next, finishedOn, hasExcess } = await this.submit(
       finishJob({
-        ...this.#held(job.id ?? '', token),
+        ...this.#release(job.id ?? '', token),
         ...outcome,
         retention,
         attemptsMax: job.opts.attempts ?? 0,
@@ -230,18 +244,41 @@ export abstract class WorkingBackend extends ReadingBackend {
    * So this renews it at once. Resolves to null if the job has been lost meanwhile.
    */
   async #confirm(next: Next | null, token: string, startMs: number): Promise<Next | null> {
-    const { lockDuration } = this.#claimant(token);
-    if (!next?.[0] || token === '0' || !isLate(startMs, lockDuration)) return next;
+    const lockDuration = this.#lockDuration;
+    if (!next?.[0] || token === '0') return next;
+    this.#claims.add({ id: next[0].id, token, durationMs: lockDuration, sinceMs: startMs });
+    if (!isLate(startMs, lockDuration)) return next;
     return (await this.extendLock(next[0].id, token, lockDuration)) === 1 ? next : null;
+  }
+
+  /**
+   * While a renewal waits, BullMQ sends none for the jobs that were too new for it. While a claim waits, BullMQ neither starts
+   * nor renews the jobs that it has claimed just before. So this renews them if the call that began at `startMs` was late.
+   * BullMQ's own next renewal reports a job that has been lost.
+   */
+  async #renewAfterOutage(startMs: number): Promise<void> {
+    if (!isLate(startMs, this.#lockDuration)) return;
+    await Promise.all(
+      this.#claims.late().map(async ({ id, token, durationMs }) => this.extendLock(id, token, durationMs)),
+    );
+  }
+
+  /** For an operation that ends the claim. */
+  #release(id: string, token: string): Held {
+    this.#claims.remove(id, token);
+    return this.#held(id, token);
   }
 
   #held(id: string, token: string): Held {
     return { queue: this.queue, id, token };
   }
 
+  get #lockDuration(): number {
+    return this.settings.lockDuration ?? 30_000;
+  }
+
   #claimant(token: string, name = this.settings.name): Claimant {
-    const { lockDuration = 30_000, limiter } = this.settings;
-    return { token, name, lockDuration, limiter };
+    return { token, name, lockDuration: this.#lockDuration, limiter: this.settings.limiter };
   }
 
   #nextClaimant(token: string, fetchesNext: boolean | undefined): NextClaimant {
@@ -263,9 +300,4 @@ function failureOf({ failedReason, stacktrace }: FailureFields = {}): Partial<St
     ...(failedReason !== undefined && { failedReason: cutFailure(String(failedReason)) }),
     ...(stacktrace !== undefined && { stacktrace: cutStacktrace(JSON.parse(stacktrace) ?? []) }),
   };
-}
-
-/** Whether a call that began at `startMs` has used up half of a claim's time. With a short claim, BullMQ renews soon enough. */
-function isLate(startMs: number, lockDuration: number): boolean {
-  return performance.now() - startMs > Math.max(lockDuration / 2, 1_000);
 }
