@@ -191,27 +191,77 @@ describe('a BullMQ worker in an outage', () => {
     });
   }
 
-  it('keeps a job that was too new for the renewal that has waited through the outage', async () => {
+  for (const outageCount of [1, 2]) {
+    it(`keeps a job that was too new for the renewal that has waited through ${outageCount === 1 ? 'an outage' : 'two outages'}`, async () => {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster);
+        const holder = startWorker(cluster, 'holder', { concurrency: 2 });
+        await call(async (queue) => queue.add('old', {}));
+        await holder.run(0);
+        // BullMQ renews every 7.5 seconds, but leaves out the jobs that it has claimed since the last time.
+        await ended(
+          cluster,
+          atCommit(cluster, `${root}status/1`, () => undefined),
+        );
+        await cluster.advance(1_000);
+        await call(async (queue) => queue.add('new', {}));
+        await holder.run(1);
+        isolateMembers(cluster);
+        await cluster.advance(60_000);
+        await endOutage(cluster);
+        if (outageCount === 2) {
+          await ended(
+            cluster,
+            atCommit(cluster, `${root}status/2`, () => isolateMembers(cluster)),
+          );
+          await cluster.advance(60_000);
+          await endOutage(cluster);
+        }
+        await cluster.advance(30_000);
+        for (const { resolve } of holder.started) resolve('done');
+        await cluster.advance(1_000);
+        assert.deepEqual([holder.reported, holder.program.errors], [['completed 1', 'completed 2'], []]);
+      });
+    });
+  }
+
+  it("keeps a scheduler's job, if the commit of its successor has waited through the outage", async () => {
+    for (const outageMs of [60_000, 62_000, 64_000, 66_000]) {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster);
+        await call(async (queue) => queue.upsertJobScheduler('hourly', { every: 3_600_000 }));
+        const cut = atCommit(cluster, `${root}scheduler/`, () => isolateMembers(cluster));
+        await cluster.advance(100);
+        const holder = startWorker(cluster, 'holder');
+        await ended(cluster, cut);
+        await cluster.advance(outageMs);
+        assert.equal(holder.started.length, 0);
+        await endOutage(cluster);
+        await cluster.advance(30_000);
+        const { job, resolve } = await holder.run(0);
+        resolve('done');
+        await cluster.advance(1_000);
+        assert.deepEqual([holder.reported, holder.program.errors], [[`completed ${job.id}`], []]);
+      });
+    }
+  });
+
+  it('does not shorten a lock that the program has extended', async () => {
     await withTestCluster({}, async (cluster) => {
       const { call } = await startProducer(cluster);
-      const holder = startWorker(cluster, 'holder', { concurrency: 2 });
-      await call(async (queue) => queue.add('old', {}));
-      await holder.run(0);
-      // BullMQ renews every 7.5 seconds, but leaves out the jobs that it has claimed since the last time.
-      await ended(
-        cluster,
-        atCommit(cluster, `${root}status/1`, () => undefined),
-      );
-      await cluster.advance(1_000);
-      await call(async (queue) => queue.add('new', {}));
-      await holder.run(1);
+      await call(async (queue) => queue.add('job', {}));
+      const { program, worker } = startWorker(cluster, 'holder', { autorun: false });
+      await program.run(async () => worker.getNextJob('first'));
+      await call(async (queue) => (await queue.getJob('1'))?.extendLock('first', 3_600_000));
+      const claim = async () => JSON.parse((await cluster.client.get(`${root}status/1`))?.text() ?? '').claim;
+      const extended = await claim();
       isolateMembers(cluster);
-      await cluster.advance(60_000);
+      const next = program.run(async () => worker.getNextJob('second'));
+      await cluster.advance(20_000);
       await endOutage(cluster);
-      await cluster.advance(30_000);
-      for (const { resolve } of holder.started) resolve('done');
+      await ended(cluster, next);
       await cluster.advance(1_000);
-      assert.deepEqual([holder.reported, holder.program.errors], [['completed 1', 'completed 2'], []]);
+      assert.deepEqual(await claim(), extended);
     });
   });
 

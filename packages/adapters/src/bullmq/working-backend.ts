@@ -19,20 +19,20 @@ import {
   type Finish,
   finishJob,
   type Held,
+  type LaterDeadline,
   type NextClaimant,
   renewClaim,
   retryJob,
   returnJob,
 } from './operations/finish.ts';
 import { ReadingBackend } from './reading-backend.ts';
+import type { Call } from './runner/lane.ts';
 import { connectionClosed, pause } from './runner/outages.ts';
 import type { Status } from './store/layout.ts';
 import { checkSize, cutFailure, cutStacktrace } from './store/limits.ts';
 
 /** A claim promotes due jobs for so many commits, about as many as Redis does, before it takes the best one so far. */
 const promotionStepsMax = 64;
-/** A renewal that has waited through an outage is repeated, but a store that is always slow must not hold a worker for ever. */
-const lateRenewalsMax = 3;
 
 type Keep = boolean | number | KeepJobs | undefined;
 type Moved = { result: Next | []; finishedOn: number };
@@ -75,9 +75,7 @@ export abstract class WorkingBackend extends ReadingBackend {
       const startMs = performance.now();
       const claimed = await this.#claim(this.#claimant(token, name), step >= promotionStepsMax, signal);
       // During a shutdown, a renewal could wait through another outage.
-      const [next] = signal.aborted
-        ? [claimed]
-        : await Promise.all([this.#confirm(claimed, token, startMs), this.#renewAfterOutage(startMs)]);
+      const next = signal.aborted ? claimed : await this.#confirm(claimed, token, startMs);
       if (next !== null || signal.aborted) return next ?? [null, 0, 0, 0];
     }
   }
@@ -149,24 +147,13 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   async extendLock(id: string, token: string, durationMs: number): Promise<number> {
-    for (let renewals = 1; ; renewals += 1) {
-      const startMs = performance.now();
-      this.#claims.update({ id, token, durationMs, sinceMs: startMs });
-      if (!(await this.submit(renewClaim(this.#held(id, token), durationMs)))) {
-        this.#claims.remove(id, token);
-        // If only a repeated renewal fails, the job's own completion has usually come in between.
-        return renewals === 1 ? 0 : 1;
-      }
-      if (renewals === lateRenewalsMax || !isLate(startMs, durationMs)) return 1;
-    }
+    return (await this.#renew(id, token, durationMs, 'replace')) ? 1 : 0;
   }
 
   async extendLocks(ids: string[], tokens: string[], durationMs: number): Promise<string[]> {
-    const startMs = performance.now();
     const renewed = await Promise.all(
       ids.map(async (id, index) => this.extendLock(id, tokens[index] ?? '', durationMs)),
     );
-    await this.#renewAfterOutage(startMs);
     return ids.filter((_, index) => renewed[index] === 0);
   }
 
@@ -185,6 +172,32 @@ export abstract class WorkingBackend extends ReadingBackend {
       { stalledInterval, maxStalledCount },
     );
     return this.#stalledCheck.run(this.ended);
+  }
+
+  /**
+   * While a call of BullMQ waits through an outage, BullMQ neither renews its other jobs nor starts those that it has just
+   * claimed. Its next renewal would come after the check for stalled jobs, so a late call is followed by renewals at once.
+   */
+  protected override async track<Result>(call: Call<Result>): Promise<Result> {
+    const startMs = performance.now();
+    const result = await super.track(call);
+    const lockDuration = this.#lockDuration;
+    if (this.closing === undefined && isLate(startMs, lockDuration)) {
+      const late = this.#claims.late(lockDuration);
+      // BullMQ's next renewal meets a lost job or a lasting error again, and reports it.
+      void Promise.allSettled(
+        late.map(async ({ id, token }) => this.#renew(id, token, lockDuration, 'keep')),
+      );
+    }
+    return result;
+  }
+
+  /** Resolves to false if the job has been lost. */
+  async #renew(id: string, token: string, durationMs: number, later: LaterDeadline): Promise<boolean> {
+    this.#claims.noteRenewal(id, token);
+    const isHeld = await this.submit(renewClaim(this.#held(id, token), durationMs, later));
+    if (!isHeld && token !== '0') this.#claims.remove(id, token);
+    return isHeld;
   }
 
   /** Resolves to null soon after the signal is aborted. If the claim succeeds after that, its job is put back. */
@@ -244,23 +257,10 @@ export abstract class WorkingBackend extends ReadingBackend {
    * So this renews it at once. Resolves to null if the job has been lost meanwhile.
    */
   async #confirm(next: Next | null, token: string, startMs: number): Promise<Next | null> {
-    const lockDuration = this.#lockDuration;
     if (!next?.[0] || token === '0') return next;
-    this.#claims.add({ id: next[0].id, token, durationMs: lockDuration, sinceMs: startMs });
-    if (!isLate(startMs, lockDuration)) return next;
-    return (await this.extendLock(next[0].id, token, lockDuration)) === 1 ? next : null;
-  }
-
-  /**
-   * While a renewal waits, BullMQ sends none for the jobs that were too new for it. While a claim waits, BullMQ neither starts
-   * nor renews the jobs that it has claimed just before. So this renews them if the call that began at `startMs` was late.
-   * BullMQ's own next renewal reports a job that has been lost.
-   */
-  async #renewAfterOutage(startMs: number): Promise<void> {
-    if (!isLate(startMs, this.#lockDuration)) return;
-    await Promise.all(
-      this.#claims.late().map(async ({ id, token, durationMs }) => this.extendLock(id, token, durationMs)),
-    );
+    this.#claims.add(next[0].id, token, startMs);
+    if (!isLate(startMs, this.#lockDuration)) return next;
+    return (await this.extendLock(next[0].id, token, this.#lockDuration)) === 1 ? next : null;
   }
 
   /** For an operation that ends the claim. */

@@ -2,34 +2,30 @@
 const claimsMax = 10_000;
 
 /** `sinceMs` is when the claim or its last renewal was requested, by `performance.now()`. */
-export type HeldClaim = {
-  readonly id: string;
-  readonly token: string;
-  readonly durationMs: number;
-  readonly sinceMs: number;
-};
+type HeldClaim = { readonly id: string; readonly token: string; sinceMs: number };
 
 /** The claims of one worker, so that it can renew all of them after an outage. */
 export class HeldClaims {
   readonly #claims = new Map<string, HeldClaim>();
 
-  add(claim: HeldClaim): void {
-    this.#claims.set(claim.id, claim);
+  add(id: string, token: string, sinceMs: number): void {
+    this.#claims.set(id, { id, token, sinceMs });
     if (this.#claims.size > claimsMax) this.#claims.delete(this.#claims.keys().next().value as string);
   }
 
-  /** Does nothing if the claim has been removed. */
-  update(claim: HeldClaim): void {
-    if (this.#claims.get(claim.id)?.token === claim.token) this.#claims.set(claim.id, claim);
+  noteRenewal(id: string, token: string): void {
+    const claim = this.#claims.get(id);
+    if (claim?.token === token) claim.sinceMs = performance.now();
   }
 
+  /** BullMQ's token 0 stands for any claim. */
   remove(id: string, token: string): void {
-    if (this.#claims.get(id)?.token === token) this.#claims.delete(id);
+    if (token === '0' || this.#claims.get(id)?.token === token) this.#claims.delete(id);
   }
 
-  /** The claims that have used up half of their time. */
-  late(): HeldClaim[] {
-    return [...this.#claims.values()].filter(({ sinceMs, durationMs }) => isLate(sinceMs, durationMs));
+  /** The claims that have used up half of their time. The newest come first, because old ones may be abandoned. */
+  late(lockDuration: number): readonly Readonly<HeldClaim>[] {
+    return [...this.#claims.values()].filter(({ sinceMs }) => isLate(sinceMs, lockDuration)).reverse();
   }
 }
 

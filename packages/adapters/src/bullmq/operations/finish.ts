@@ -192,15 +192,26 @@ export function awaitChildren(held: Held, child: string | undefined): Operation<
   });
 }
 
+/** What a renewal does with a stored deadline that is later than its own. A program may have asked for a longer lock. */
+export type LaterDeadline = 'replace' | 'keep';
+
 /** Resolves to false if the worker has lost the job. */
-export function renewClaim({ queue, id, token }: Held, durationMs: number): Operation<boolean> {
+export function renewClaim(
+  { queue, id, token }: Held,
+  durationMs: number,
+  later: LaterDeadline,
+): Operation<boolean> {
   return {
     reads: 1,
     prefetch: async (tx) => tx.get(queue.status(id)),
     run: async (tx) => {
       const job = await new JobTable(tx, queue).load(id);
       if (job?.status.claim === undefined || job.status.claim.token !== token) return false;
-      job.queue.update(job, { claim: { token, deadline: tx.now + numberOf(durationMs) } });
+      const deadline = Math.max(
+        tx.now + numberOf(durationMs),
+        later === 'keep' ? job.status.claim.deadline : 0,
+      );
+      job.queue.update(job, { claim: { token, deadline } });
       return true;
     },
   };
