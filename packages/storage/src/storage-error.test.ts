@@ -8,6 +8,6 @@ test('a call that the permission model forbids is not blamed on the disk', () =>
   assert.equal(code, 'disk-failed');
   assert.match(
     message,
-    /^the permission model of Node\.js forbids a call while creating \/backups\/saved: .*--permission \(fsync API is disabled\)$/,
+    /^the permission model of Node\.js forbids a call while creating \/backups\/saved: allow .* \(fsync API is disabled\)$/,
   );
 });

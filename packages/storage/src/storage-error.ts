@@ -86,7 +86,7 @@ export function toStorageError(error: unknown, doing: string, file: string): Sto
     case 'ERR_ACCESS_DENIED':
       return new StorageError(
         'disk-failed',
-        `the permission model of Node.js forbids a call while ${doing} ${file}: allow the call if Node.js has a flag for it, or run without --permission (${reason})`,
+        `the permission model of Node.js forbids a call while ${doing} ${file}: allow the call if Node.js has a flag for it, or run without the permission model (${reason})`,
         { file, cause: error },
       );
     default:
