@@ -246,6 +246,25 @@ describe('a BullMQ worker in an outage', () => {
     }
   });
 
+  it('keeps a job that it has claimed while it began to close', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      await call(async (queue) => queue.add('job', {}));
+      const claimed = atCommit(cluster, `${root}status/1`, () =>
+        holder.program.run(() => void holder.worker.close()),
+      );
+      const renewed = atCommit(cluster, `${root}status/1`, () => isolateMembers(cluster), 2);
+      await cluster.advance(100);
+      const holder = startWorker(cluster, 'holder');
+      await ended(cluster, Promise.all([claimed, renewed]));
+      const rival = startWorker(cluster, 'rival', { stalledInterval: 500 });
+      await cluster.advance(60_000);
+      await endOutage(cluster);
+      await cluster.advance(20_000);
+      assert.deepEqual([holder.started.length, rival.reported, holder.program.errors], [1, [], []]);
+    });
+  });
+
   it('does not shorten a lock that the program has extended', async () => {
     await withTestCluster({}, async (cluster) => {
       const { call } = await startProducer(cluster);

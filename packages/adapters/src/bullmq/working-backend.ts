@@ -33,6 +33,8 @@ import { checkSize, cutFailure, cutStacktrace } from './store/limits.ts';
 
 /** A claim promotes due jobs for so many commits, about as many as Redis does, before it takes the best one so far. */
 const promotionStepsMax = 64;
+/** A renewal that has waited through an outage is repeated, but a store that is always slow must not hold a worker for ever. */
+const lateRenewalsMax = 3;
 
 type Keep = boolean | number | KeepJobs | undefined;
 type Moved = { result: Next | []; finishedOn: number };
@@ -41,6 +43,7 @@ type FailureFields = { readonly failedReason?: unknown; readonly stacktrace?: st
 /** The methods of BullMQ's backend that claim, hold and finish jobs. `IQueueBackend` has their contracts. */
 export abstract class WorkingBackend extends ReadingBackend {
   readonly #claims = new HeldClaims();
+  #isCatchingUp = false;
   #blocking = newBlocking();
   #started: Promise<void> | null = null;
   #stalledCheck: StalledCheck | null = null;
@@ -75,7 +78,7 @@ export abstract class WorkingBackend extends ReadingBackend {
       const startMs = performance.now();
       const claimed = await this.#claim(this.#claimant(token, name), step >= promotionStepsMax, signal);
       // During a shutdown, a renewal could wait through another outage.
-      const next = signal.aborted ? claimed : await this.#confirm(claimed, token, startMs);
+      const next = await this.#confirm(claimed, token, startMs, !signal.aborted);
       if (next !== null || signal.aborted) return next ?? [null, 0, 0, 0];
     }
   }
@@ -147,7 +150,12 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   async extendLock(id: string, token: string, durationMs: number): Promise<number> {
-    return (await this.#renew(id, token, durationMs, 'replace')) ? 1 : 0;
+    for (let renewals = 1; ; renewals += 1) {
+      const startMs = performance.now();
+      // If only a repeated renewal fails, the job's own completion has usually come in between.
+      if (!(await this.#renew(id, token, durationMs, 'replace'))) return renewals === 1 ? 0 : 1;
+      if (renewals === lateRenewalsMax || !isLate(startMs, durationMs)) return 1;
+    }
   }
 
   async extendLocks(ids: string[], tokens: string[], durationMs: number): Promise<string[]> {
@@ -181,15 +189,25 @@ export abstract class WorkingBackend extends ReadingBackend {
   protected override async track<Result>(call: Call<Result>): Promise<Result> {
     const startMs = performance.now();
     const result = await super.track(call);
+    const mayRenew = this.settings.skipLockRenewal !== true && !this.#isCatchingUp;
+    if (mayRenew && isLate(startMs, this.#lockDuration)) void this.#catchUp();
+    return result;
+  }
+
+  /** Renews the late claims, and does so again if another outage has delayed that. */
+  async #catchUp(): Promise<void> {
+    this.#isCatchingUp = true;
     const lockDuration = this.#lockDuration;
-    if (this.closing === undefined && isLate(startMs, lockDuration)) {
+    for (let round = 1; round <= lateRenewalsMax && this.closing === undefined; round += 1) {
+      const startMs = performance.now();
       const late = this.#claims.late(lockDuration);
       // BullMQ's next renewal meets a lost job or a lasting error again, and reports it.
-      void Promise.allSettled(
+      await Promise.allSettled(
         late.map(async ({ id, token }) => this.#renew(id, token, lockDuration, 'keep')),
       );
+      if (!isLate(startMs, lockDuration)) break;
     }
-    return result;
+    this.#isCatchingUp = false;
   }
 
   /** Resolves to false if the job has been lost. */
@@ -256,10 +274,10 @@ export abstract class WorkingBackend extends ReadingBackend {
    * A claim whose answer has waited through an outage has an old deadline, and BullMQ would renew it only some seconds later.
    * So this renews it at once. Resolves to null if the job has been lost meanwhile.
    */
-  async #confirm(next: Next | null, token: string, startMs: number): Promise<Next | null> {
+  async #confirm(next: Next | null, token: string, startMs: number, mayWait = true): Promise<Next | null> {
     if (!next?.[0] || token === '0') return next;
     this.#claims.add(next[0].id, token, startMs);
-    if (!isLate(startMs, this.#lockDuration)) return next;
+    if (!mayWait || !isLate(startMs, this.#lockDuration)) return next;
     return (await this.extendLock(next[0].id, token, this.#lockDuration)) === 1 ? next : null;
   }
 
