@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { QuorateError } from '@quorate/client';
+import { QuorateClient, QuorateError } from '@quorate/client';
 import type { FlowJob, WorkerOptions } from 'bullmq';
 import { type TestCluster, withTestCluster } from 'quorate/testing';
 import { damageOf } from './testing/queue-audit.ts';
@@ -427,6 +427,38 @@ describe('a stalled BullMQ job', () => {
       });
     });
   }
+});
+
+describe('a BullMQ worker with a slow store', () => {
+  it('lets the jobs stall that the program has fetched and abandoned', async (context) => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      await call(async (queue) => queue.add('job', {}));
+      const { program, worker } = startWorker(cluster, 'holder', { ...shortLocks, autorun: false });
+      await program.run(async () => worker.getNextJob('first'));
+      const { prototype } = QuorateClient;
+      const transact = Reflect.get(prototype, 'transact');
+      // Every commit is late, so each renewal is a reason for another one.
+      const slow = context.mock.method(
+        prototype,
+        'transact',
+        async function (this: QuorateClient, ...args: unknown[]) {
+          await sleep(1_500);
+          return Reflect.apply(transact, this, args);
+        },
+      );
+      await ended(
+        cluster,
+        program.run(async () => worker.getNextJob('second', { block: false })),
+      );
+      await cluster.advance(30_000);
+      assert.equal(slow.mock.callCount(), 4, 'one claim and three renewals');
+      slow.mock.restore();
+      const rival = startWorker(cluster, 'rival', shortLocks);
+      await rival.run(0);
+      assert.deepEqual(rival.reported, ['stalled 1']);
+    });
+  });
 });
 
 describe('a BullMQ producer in an outage', () => {
