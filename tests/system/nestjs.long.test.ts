@@ -237,7 +237,12 @@ test('a failed job is retried in bull-board', { skip: noBrowser }, async () => {
   await page.getByText('ada is not an address').waitFor({ state: 'detached' });
   await page.goto(`${origin}/queues/queue/mail/${id}`);
   await page.getByText('sent to ada@example.com').waitFor();
-  assert.deepEqual(faults, []);
+  // On a busy machine, Chromium warns that bull-board was slow to run its own scripts.
+  const isSlowness = /queues\/static\/\S+ was preloaded using link preload but not used within a few seconds/;
+  assert.deepEqual(
+    faults.filter((fault) => !isSlowness.test(fault)),
+    [],
+  );
 });
 
 test('stopping workers finish their jobs, and then close the store', async () => {
