@@ -12,8 +12,8 @@ const root = 'bullmq/bull:q/';
 const shortLocks = { lockDuration: 2_000, stalledInterval: 1_000 };
 
 /** Starts a producer for the queue `q`, whose calls run in its process. */
-async function startProducer(cluster: TestCluster, name = 'producer') {
-  const program = SimulatedProgram.start(cluster, name);
+async function startProducer(cluster: TestCluster, name = 'producer', options = {}) {
+  const program = SimulatedProgram.start(cluster, name, options);
   const queue = program.queue('q');
   const call = async <Result>(code: (own: typeof queue) => Promise<Result>): Promise<Result> =>
     program.run(async () => code(queue));
@@ -305,6 +305,46 @@ describe('a BullMQ worker in an outage', () => {
     }
   });
 
+  it('renews no claim after an outage if it has skipLockRenewal', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      await call(async (queue) => queue.add('job', {}));
+      const holder = startWorker(cluster, 'holder', { skipLockRenewal: true, skipStalledCheck: true });
+      const { job } = await holder.run(0);
+      const deadline = async (): Promise<number> =>
+        JSON.parse((await cluster.client.get(`${root}status/1`))?.text() ?? '').claim.deadline;
+      const claimed = await deadline();
+      isolateMembers(cluster);
+      const logging = holder.program.run(async () => job.log('late'));
+      await cluster.advance(60_000);
+      await endOutage(cluster);
+      await ended(cluster, logging);
+      await cluster.advance(5_000);
+      assert.equal(await deadline(), claimed);
+    });
+  });
+
+  it('leaves no request behind when it closes, even if producers wait without a limit', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const process = cluster.startProcess('worker');
+      const client = process.client.namespace('bullmq/');
+      const program = new SimulatedProgram(process, { client, prefix: '', timeoutMs: Infinity });
+      const worker = program.worker('q', async () => 'done', shortLocks);
+      await cluster.advance(3_000);
+      isolateMembers(cluster);
+      await cluster.advance(3_000);
+      await ended(
+        cluster,
+        program.run(async () => worker.close()),
+      );
+      // Closing a namespace waits for its calls.
+      await ended(
+        cluster,
+        program.run(async () => client.close()),
+      );
+    });
+  });
+
   for (const meanwhile of [
     'nothing happens',
     'the events are trimmed',
@@ -499,6 +539,64 @@ describe('a BullMQ producer in an outage', () => {
       });
     }
   }
+
+  for (const [name, begin] of Object.entries(outages)) {
+    it(`waits beyond the client's timeout if its own timeoutMs allows that, when ${name}`, async () => {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster, 'producer', { timeoutMs: 100_000 });
+        const through = async <Result>(result: Promise<Result>): Promise<Result> => {
+          await Promise.race([result, cluster.advance(20_000)]);
+          await endOutage(cluster);
+          return ended(cluster, result);
+        };
+        const beforeAnswer = async (): Promise<void> =>
+          atCommit(cluster, `${root}job/`, () => begin(cluster));
+        let count = 0;
+        // These commit by `transact`, from the cache, and as one large commit.
+        for (const { earlierAdds, size } of [
+          { earlierAdds: 0, size: 1 },
+          { earlierAdds: 8, size: 1 },
+          { earlierAdds: 0, size: 200 },
+        ]) {
+          const jobs = Array.from({ length: size }, () => ({ name: 'job', data: {} }));
+          for (const fault of [begin, beforeAnswer]) {
+            for (let index = 0; index < earlierAdds; index += 1)
+              await call(async (queue) => queue.add('job', {}));
+            const cut = Promise.resolve(fault(cluster));
+            await cluster.advance(100);
+            await through(Promise.all([cut, call(async (queue) => queue.addBulk(jobs))]));
+            await cluster.advance(5_000);
+            count += earlierAdds + size;
+          }
+        }
+        begin(cluster);
+        assert.equal(await through(call(async (queue) => queue.count())), count);
+      });
+    });
+  }
+
+  it('rejects when its own timeoutMs has passed', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster, 'producer', { timeoutMs: 30_000 });
+      isolateMembers(cluster);
+      const adding = call(async (queue) => queue.add('job', {}));
+      await Promise.race([adding, cluster.advance(25_000)]);
+      await assert.rejects(ended(cluster, adding), { isOutage: true, outcome: 'none' });
+      cluster.heal();
+      await cluster.advance(30_000);
+      assert.equal(await call(async (queue) => queue.count()), 0);
+
+      const cut = atCommit(cluster, `${root}job/`, () => cluster.partition('producer'));
+      await cluster.advance(100);
+      await assert.rejects(
+        ended(cluster, Promise.all([cut, call(async (queue) => queue.add('job', {}))])),
+        isUnknown,
+      );
+      cluster.heal();
+      await cluster.advance(30_000);
+      assert.equal(await call(async (queue) => queue.count()), 1);
+    });
+  });
 });
 
 describe('an idle BullMQ worker', () => {

@@ -9,7 +9,8 @@ import { checkPeerVersion } from './peer-version.ts';
 export type QuorateBackendOptions = AdapterOptions & {
   /**
    * How long a commit or a read of a `Queue` or `FlowProducer` may take, in milliseconds, with all its retries. The call then
-   * rejects with a `QuorateError`, whose `outcome` says whether it may have taken effect. Workers wait without a limit. Default 15,000.
+   * rejects with a `QuorateError`, whose `outcome` says whether it may have taken effect. Workers wait without a limit.
+   * Default: 15,000 in all, and the client's `timeoutMs` for each request.
    */
   readonly timeoutMs?: number;
 };
@@ -40,9 +41,13 @@ export function quorateBackend(options: QuorateBackendOptions): QuorateBackendFa
       'the option `client` is missing: write quorateBackend({ client }), with a QuorateClient or member.client',
     );
   }
-  const { client, prefix = 'bullmq/', timeoutMs = 15_000 } = options;
-  const limitMs = Math.min(Math.ceil(positiveNumber('timeoutMs', timeoutMs, 'milliseconds')), 2 ** 31 - 1);
-  const queues = new Queues(prefix === '' ? client : client.namespace(prefix), limitMs);
+  const { client, prefix = 'bullmq/', timeoutMs } = options;
+  const requestMs =
+    timeoutMs === undefined
+      ? null
+      : Math.min(Math.ceil(positiveNumber('timeoutMs', timeoutMs, 'milliseconds')), 2 ** 31 - 1);
+  const timeouts = { totalMs: requestMs ?? 15_000, requestMs };
+  const queues = new Queues(prefix === '' ? client : client.namespace(prefix), timeouts);
   return (name, settings, { blocking, withBlockingConnection } = {}) =>
     new QuorateBackend(
       queues,

@@ -292,7 +292,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
 
   async readEvents(id: string, timeoutMs: number): Promise<StreamReadRaw> {
     const start = await this.#fixEventsStart();
-    this.#events ??= new EventStream(new QueueReader(this.queues.client, this.queue, this.ended));
+    this.#events ??= new EventStream(new QueueReader(this.queues.client, this.queue, { signal: this.ended }));
     const entries = await this.#events.read(id, start, timeoutMs);
     this.ended.throwIfAborted();
     return entries && [[this.toKey('events'), entries]];

@@ -144,7 +144,9 @@ export abstract class Connection extends EventEmitter {
     signal: AbortSignal,
     query: (reader: QueueReader) => Promise<Result>,
   ): Promise<Result> {
-    return throughOutages(signal, async () => query(new QueueReader(this.queues.client, this.queue, signal)));
+    return throughOutages(signal, async () =>
+      query(new QueueReader(this.queues.client, this.queue, { signal })),
+    );
   }
 }
 

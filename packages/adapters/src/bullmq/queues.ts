@@ -4,7 +4,7 @@ import { applyRetention, type Retention } from './operations/retention.ts';
 import type { LaneMemory } from './runner/commit.ts';
 import { Contention } from './runner/contention.ts';
 import { type Call, Lane } from './runner/lane.ts';
-import { isPassing, withinTime } from './runner/outages.ts';
+import { isPassing, type ProducerTimeouts, withinTime } from './runner/outages.ts';
 import { RangeBounds } from './runner/range-bounds.ts';
 import { ReadCache } from './runner/read-cache.ts';
 import { RecentMap } from './runner/recent-map.ts';
@@ -25,15 +25,15 @@ const rememberedLanesMax = 64;
 /** What the backends of one factory share: a lane for each busy queue and role, and the cleanups that follow commits. */
 export class Queues {
   readonly client: QuorateClient;
-  readonly #timeoutMs: number;
+  readonly #timeouts: ProducerTimeouts;
   readonly #lanes = new Map<string, Lane>();
   readonly #memories = new RecentMap<LaneMemory>(rememberedLanesMax);
   /** The running cleanups, by queue and then by kind. */
   readonly #cleanups = new Map<string, Map<string, Promise<void>>>();
 
-  constructor(client: QuorateClient, timeoutMs: number) {
+  constructor(client: QuorateClient, timeouts: ProducerTimeouts) {
     this.client = client;
-    this.#timeoutMs = timeoutMs;
+    this.#timeouts = timeouts;
   }
 
   submit<Result>(queue: QueueKeys, role: Role, operation: Operation<Result>): Call<Result> {
@@ -48,7 +48,7 @@ export class Queues {
           cache: new ReadCache(queue),
           contention: new Contention(),
         })),
-        timeoutMs: role === 'worker' ? null : this.#timeoutMs,
+        timeouts: role === 'worker' ? null : this.#timeouts,
         onEvents: (keys, count) => this.noteEvents(keys, count),
         onIdle: () => this.#lanes.delete(name),
       });
@@ -63,14 +63,26 @@ export class Queues {
 
   /** Runs a query within a producer's time. */
   async read<Result>(queue: QueueKeys, query: (reader: QueueReader) => Promise<Result>): Promise<Result> {
-    return withinTime(this.#timeoutMs, async (signal) => query(new QueueReader(this.client, queue, signal)));
+    return withinTime(this.#timeouts, async (callOptions) =>
+      query(new QueueReader(this.client, queue, callOptions)),
+    );
+  }
+
+  /** Runs a query that no caller waits for. It gives up when the client does, so that an outage cannot keep the process alive. */
+  async readInBackground<Result>(
+    queue: QueueKeys,
+    query: (reader: QueueReader) => Promise<Result>,
+  ): Promise<Result> {
+    return withinTime({ ...this.#timeouts, requestMs: null }, async (callOptions) =>
+      query(new QueueReader(this.client, queue, callOptions)),
+    );
   }
 
   /** Trims by chance, so that processes which add only a few jobs do their share too. */
   noteEvents(queue: QueueKeys, count: number, keep?: number): void {
     if (Math.random() * trimmingEvents >= count) return;
     this.#cleanUp(queue, 'events', async () => {
-      await this.read(queue, async (reader) => {
+      await this.readInBackground(queue, async (reader) => {
         const { fields } = await reader.meta();
         await trimEvents(reader, keep ?? Number(fields['opts.maxLenEvents'] ?? defaultEventsMax));
       });

@@ -174,7 +174,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     const { stalledInterval = 30_000, maxStalledCount = 1 } = this.settings;
     this.#stalledCheck ??= new StalledCheck(
       {
-        read: async (query) => queues.read(queue, query),
+        read: async (query) => queues.readInBackground(queue, query),
         submit: async (operation) => queues.submit(queue, 'producer', operation).result,
       },
       { stalledInterval, maxStalledCount },

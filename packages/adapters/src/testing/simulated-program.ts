@@ -8,12 +8,14 @@ import {
   type WorkerOptions,
 } from 'bullmq';
 import type { TestCluster, TestProcess } from 'quorate/testing';
-import { quorateBackend, type QuorateBackendFactory } from '../bullmq.ts';
+import { quorateBackend, type QuorateBackendFactory, type QuorateBackendOptions } from '../bullmq.ts';
 
 export type SimulatedJob = Job<unknown, unknown>;
 export type SimulatedQueue = Queue<unknown, unknown, string, unknown, unknown, string, IQueueBackend>;
 export type SimulatedWorker = Worker<unknown, unknown, string, IQueueBackend>;
 export type Processor = (job: SimulatedJob) => Promise<unknown>;
+
+type BackendOptions = Partial<QuorateBackendOptions>;
 
 const connection = {};
 
@@ -24,13 +26,13 @@ export class SimulatedProgram {
   readonly errors: Error[] = [];
   readonly #backend: QuorateBackendFactory;
 
-  constructor(process: TestProcess) {
+  constructor(process: TestProcess, options: BackendOptions = {}) {
     this.process = process;
-    this.#backend = quorateBackend({ client: process.client });
+    this.#backend = quorateBackend({ client: process.client, ...options });
   }
 
-  static start(cluster: TestCluster, name: string): SimulatedProgram {
-    return new SimulatedProgram(cluster.startProcess(name));
+  static start(cluster: TestCluster, name: string, options: BackendOptions = {}): SimulatedProgram {
+    return new SimulatedProgram(cluster.startProcess(name), options);
   }
 
   /** Calls of BullMQ must be made in here, or their timers are real. */

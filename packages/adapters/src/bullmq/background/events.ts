@@ -69,7 +69,8 @@ export class EventStream {
 
   /** With `isBehind`, begins with the stored keys, because the history would also have events that were trimmed. */
   async *#follow(start: Position, isBehind: boolean): AsyncGenerator<StreamEntry[], void> {
-    const { client, keys, signal } = this.#reader;
+    const { client, keys, callOptions } = this.#reader;
+    const { signal } = callOptions;
     const range = { prefix: keys.events };
     let position = start;
     const take = (entries: readonly KeyValue[]): StreamEntry[] => {
@@ -123,7 +124,7 @@ function entriesAfter(position: Position, entry: KeyValue): StreamEntry[] {
 
 /** Removes the oldest events, and keeps at least `keep`. Resolves to the number of removed events. */
 export async function trimEvents(reader: QueueReader, keep: number): Promise<number> {
-  const { client, keys, signal } = reader;
+  const { client, keys, callOptions } = reader;
   const entries = await reader.list({ prefix: keys.events }, { keysOnly: true });
   let [kept, removed] = [0, 0];
   const unwanted = entries
@@ -140,7 +141,7 @@ export async function trimEvents(reader: QueueReader, keep: number): Promise<num
     await client
       .transaction()
       .then(...nested(deletions))
-      .commit({ signal });
+      .commit(callOptions);
   }
   return removed;
 }

@@ -11,7 +11,7 @@ const probeIntervalMs = 100;
 /** A request that takes longer counts as an outage, because renewals may have waited as long. */
 const answerMaxMs = 1_000;
 
-/** Both functions fail in an outage instead of waiting, because a look from before an outage must not count after it. */
+/** Neither function waits through an outage without a limit, because a look from before an outage must not count after it. */
 export type StalledCheckAccess = {
   read<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result>;
   submit<Result>(operation: Operation<Result>): Promise<Result>;
@@ -100,7 +100,7 @@ export class StalledCheck {
 
 /** The active jobs, newest first, so that the oldest ends up at the front of the queue. */
 async function activeJobs(reader: QueueReader): Promise<Suspect[]> {
-  const { client, keys, signal } = reader;
+  const { client, keys, callOptions } = reader;
   const entries = await reader.list({ prefix: keys.index('active') }, { keysOnly: true });
   const ids = entries.map((entry) => nameIn(entry.keyText())).reverse();
   const stored =
@@ -108,7 +108,7 @@ async function activeJobs(reader: QueueReader): Promise<Suspect[]> {
       ? []
       : await client.getMany(
           ids.map((id) => keys.status(id)),
-          { chunked: true, signal },
+          { chunked: true, ...callOptions },
         );
   return ids.flatMap((id, index) => {
     const version = stored[index]?.text() ?? 'null';

@@ -14,7 +14,7 @@ const now: WakeUp = { member: '0', score: 0 };
  * has found nothing to do, so no change in between is missed.
  */
 export async function waitForJob(
-  { client, keys, signal }: QueueReader,
+  { client, keys, callOptions: { signal } }: QueueReader,
   timeoutMs: number,
 ): Promise<WakeUp | null> {
   // The member counts all keys of a range, so leave out the jobs that are due after this wait.

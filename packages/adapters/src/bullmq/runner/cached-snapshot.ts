@@ -1,4 +1,4 @@
-import type { QuorateClient } from '@quorate/client';
+import type { CallOptions, QuorateClient } from '@quorate/client';
 import { KeyReader } from './key-reader.ts';
 import { type KeySpan, spanOf } from './key-span.ts';
 import type { RangeBounds } from './range-bounds.ts';
@@ -17,7 +17,7 @@ export type CachedSource = {
   readonly client: QuorateClient;
   readonly cache: ReadCache;
   readonly bounds: RangeBounds;
-  readonly signal: AbortSignal;
+  readonly callOptions: CallOptions;
 };
 
 /** Reads from a lane's cache, and what that lacks at the latest revision. The reads are a snapshot only if `checks` hold. */
@@ -31,7 +31,7 @@ export class CachedSnapshot implements Snapshot {
 
   constructor(source: CachedSource) {
     this.#source = source;
-    this.#reader = new KeyReader(source.client, { signal: source.signal });
+    this.#reader = new KeyReader(source.client, source.callOptions);
   }
 
   get comparisons(): number {
@@ -85,9 +85,9 @@ export class CachedSnapshot implements Snapshot {
   }
 
   async #readHead(span: KeySpan, mayBeBounded = true): Promise<Head> {
-    const { client, bounds, signal } = this.#source;
-    const bound = mayBeBounded ? await bounds.of(span, signal) : null;
-    const options = { limit: headKeysMax, keysOnly: true, signal };
+    const { client, bounds, callOptions } = this.#source;
+    const bound = mayBeBounded ? await bounds.of(span, callOptions) : null;
+    const options = { limit: headKeysMax, keysOnly: true, ...callOptions };
     const page = await client.rangePage({ from: span.from, to: bound ?? span.to }, options);
     const keys = page.items.map((entry) => entry.keyText());
     const last = page.more ? (keys.at(-1) as string) : bound;

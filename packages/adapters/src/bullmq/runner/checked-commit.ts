@@ -1,4 +1,5 @@
 import {
+  type CallOptions,
   type Comparison,
   type Operation,
   operation,
@@ -26,20 +27,20 @@ export async function commitIf(
   client: QuorateClient,
   conditions: readonly Comparison[],
   writes: readonly Operation[],
-  { key, signal }: { readonly key: string; readonly signal: AbortSignal },
+  { key, ...callOptions }: CallOptions & { readonly key: string },
 ): Promise<number | null> {
   const transaction = client.transaction();
   if (Math.max(conditions.length, writes.length) <= transactionOperationsMax) {
     const { succeeded, revision } = await transaction
       .if(...conditions)
       .then(...writes)
-      .commit({ signal });
+      .commit(callOptions);
     return succeeded ? revision : null;
   }
   const failure = [operation.get(key, { revision: Number.MAX_SAFE_INTEGER })];
   const guards = groupsOf(conditions).map((group) => operation.transaction({ conditions: group, failure }));
   try {
-    return (await transaction.then(...nested([...guards, ...writes])).commit({ signal })).revision;
+    return (await transaction.then(...nested([...guards, ...writes])).commit(callOptions)).revision;
   } catch (error) {
     if (error instanceof QuorateError && error.code === 'future-revision' && error.outcome === 'none')
       return null;

@@ -1,4 +1,5 @@
 import {
+  type CallOptions,
   type Operation as StoreOperation,
   operation,
   type QuorateClient,
@@ -37,7 +38,7 @@ export type Batch = LaneMemory & {
   readonly client: QuorateClient;
   readonly queue: QueueKeys;
   readonly operations: readonly Operation<unknown>[];
-  readonly signal: AbortSignal;
+  readonly callOptions: CallOptions;
   readonly needsReceipt: boolean;
   readonly onlyDeletes: boolean;
   /** Called before each commit, so that the caller knows the one whose outcome is unknown. */
@@ -72,7 +73,7 @@ function forget({ cache, contention }: LaneMemory, end: 'conflict' | 'unchecked'
 
 /** Commits in one round trip if the cache has all reads. Resolves to null if nothing was committed, and so nothing was checked. */
 async function tryCached(batch: Batch): Promise<Attempt | null> {
-  const { client, queue, signal } = batch;
+  const { client, queue, callOptions } = batch;
   if (needsLargeCommit(batch)) return null;
   const snapshot = new CachedSnapshot(batch);
   const attempt = await runOperations(batch, snapshot, false).catch((error: unknown) => {
@@ -82,7 +83,10 @@ async function tryCached(batch: Batch): Promise<Attempt | null> {
   if (attempt !== null && !attempt.draft.isEmpty) {
     const writes = attempt.draft.writes();
     const conditions = [...snapshot.checks.conditions(), ...batch.cache.conditions()];
-    const revision = await commitIf(client, conditions, writes.map(toOperation), { key: queue.meta, signal });
+    const revision = await commitIf(client, conditions, writes.map(toOperation), {
+      key: queue.meta,
+      ...callOptions,
+    });
     if (revision !== null) {
       batch.cache.apply(writes, revision);
       batch.contention.note('cached');
@@ -105,7 +109,7 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
         const part = isProbe ? { ...batch, operations: batch.operations.slice(0, 1) } : batch;
         const attempt = await runOperations(
           part,
-          new TransactSnapshot(tx, batch.bounds, batch.signal),
+          new TransactSnapshot(tx, batch.bounds, batch.callOptions),
           false,
         );
         writes = attempt.draft.writes();
@@ -115,7 +119,7 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
         }
         return attempt;
       },
-      { signal: batch.signal, label: 'bullmq' },
+      { ...batch.callOptions, label: 'bullmq' },
     );
     if (runs > 1 || writes.length === 0) forget(batch, runs > 1 ? 'conflict' : 'unchecked');
     else {
@@ -137,11 +141,11 @@ function needsLargeCommit({ operations }: Batch): boolean {
 }
 
 async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean): Promise<Attempt> {
-  const { client, queue, operations, signal, onlyDeletes } = batch;
+  const { client, queue, operations, callOptions, onlyDeletes } = batch;
   // The count must not be older than the keys that it is used with, or a retention would remove too many jobs.
   const count = async (prefix: string): Promise<number> => {
     await (snapshot.pin?.(prefix) ?? meta);
-    return client.count({ prefix }, { signal });
+    return client.count({ prefix }, callOptions);
   };
   const draft = new Draft({ snapshot, count, receiptIn: batch.needsReceipt ? queue : null, onlyDeletes });
   // Every commit checks `meta`, so a write to that key fences a commit whose outcome is unknown.
@@ -180,7 +184,7 @@ async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean)
  * conflicts too, and the next run has the turn.
  */
 async function commitLarge(batch: Batch): Promise<Attempt> {
-  const { client, queue, signal } = batch;
+  const { client, queue, callOptions } = batch;
   forget(batch, 'unchecked');
   for (let attempts = 0; attempts < largeAttemptsMax; attempts += 1) {
     const committed = await client.transact(
@@ -191,7 +195,7 @@ async function commitLarge(batch: Batch): Promise<Attempt> {
           tx.put(queue.counters, counters.value);
         return attempt;
       },
-      { signal, label: 'bullmq' },
+      { ...callOptions, label: 'bullmq' },
     );
     if (committed !== null) return committed;
   }
@@ -200,9 +204,9 @@ async function commitLarge(batch: Batch): Promise<Attempt> {
 
 /** Resolves to null after a conflict. */
 async function tryLarge(batch: Batch): Promise<Attempt | null> {
-  const { client, queue, signal } = batch;
-  const { revision } = await client.rangePage({ key: queue.meta }, { countOnly: true, signal });
-  const snapshot = new RevisionSnapshot(client, revision, signal);
+  const { client, queue, callOptions } = batch;
+  const { revision } = await client.rangePage({ key: queue.meta }, { countOnly: true, ...callOptions });
+  const snapshot = new RevisionSnapshot(client, revision, callOptions);
   const attempt = await runOperations(batch, snapshot, true).catch((error: unknown) => {
     if (error instanceof QuorateError && error.code === 'compacted') return null;
     throw error;
@@ -218,7 +222,10 @@ async function tryLarge(batch: Batch): Promise<Attempt | null> {
     ...draft.writes().map(toOperation),
     ...draft.deletedPrefixes.map((prefix) => operation.deleteRange({ prefix })),
   ];
-  const committed = await commitIf(client, snapshot.checks.conditions(), writes, { key: queue.meta, signal });
+  const committed = await commitIf(client, snapshot.checks.conditions(), writes, {
+    key: queue.meta,
+    ...callOptions,
+  });
   return committed === null ? null : attempt;
 }
 

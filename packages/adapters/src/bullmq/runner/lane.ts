@@ -3,7 +3,7 @@ import { type QuorateClient, QuorateError } from '@quorate/client';
 import type { QueueKeys } from '../store/layout.ts';
 import type { Operation } from '../store/queue-transaction.ts';
 import { type Attempt, type Batch, commitBatch, type LaneMemory } from './commit.ts';
-import { isPassing, pauseAfter, throughOutages, withinTime } from './outages.ts';
+import { isPassing, pauseAfter, type ProducerTimeouts, throughOutages, withinTime } from './outages.ts';
 import { hasCommitted } from './receipts.ts';
 
 /** A batch takes no more operations than could fit, and leaves room for reads that they do not expect. */
@@ -16,7 +16,7 @@ export type LaneOptions = {
   readonly queue: QueueKeys;
   readonly memory: LaneMemory;
   /** How long a producer's batch may take. Null for the lane of workers, which waits through outages. */
-  readonly timeoutMs: number | null;
+  readonly timeouts: ProducerTimeouts | null;
   onEvents(queue: QueueKeys, count: number): void;
   onIdle(): void;
 };
@@ -113,20 +113,20 @@ export class Lane {
   }
 
   async #commit(calls: readonly Pending[], ending: AbortSignal): Promise<Attempt> {
-    const { client, queue, memory, timeoutMs } = this.#options;
+    const { client, queue, memory, timeouts } = this.#options;
     let last = null as Attempt | null;
-    const batch: Omit<Batch, 'signal'> = {
+    const batch: Omit<Batch, 'callOptions'> = {
       client,
       queue,
       ...memory,
       operations: calls.map(({ operation }) => operation),
-      needsReceipt: timeoutMs === null,
+      needsReceipt: timeouts === null,
       onlyDeletes: calls[0]?.onlyDeletes === true,
       onAttempt: (attempt) => (last = attempt),
     };
     try {
-      if (timeoutMs === null) return await commitBatch({ ...batch, signal: ending });
-      return await withinTime(timeoutMs, async (signal) => commitBatch({ ...batch, signal }));
+      if (timeouts === null) return await commitBatch({ ...batch, callOptions: { signal: ending } });
+      return await withinTime(timeouts, async (callOptions) => commitBatch({ ...batch, callOptions }));
     } catch (error) {
       if (!(error instanceof QuorateError && error.outcome === 'unknown') || last === null) throw error;
       const { revision, draft, outcomes } = last;
@@ -166,7 +166,7 @@ export class Lane {
     if (signal.aborted) return;
     const [first] = calls as [Pending];
     const code = error instanceof QuorateError ? error.code : null;
-    const isWorker = this.#options.timeoutMs === null;
+    const isWorker = this.#options.timeouts === null;
     const mayFreeSpace = calls.some((call) => call.operation.freesSpace === true && !call.onlyDeletes);
     const mayHaveOneCause = code !== null && refusalsOfOne.has(code);
     if (calls.length > 1 && (mayHaveOneCause || (code === 'database-full' && mayFreeSpace))) {

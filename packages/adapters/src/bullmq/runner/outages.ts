@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { QuorateError, type QuorateErrorCode } from '@quorate/client';
+import { type CallOptions, QuorateError, type QuorateErrorCode } from '@quorate/client';
 
 /** The pause before a worker repeats a request. The client has already retried it until its timeout. */
 const retryPauseMs = 200;
@@ -64,18 +64,21 @@ export async function throughOutages<Result>(
   }
 }
 
-/** Runs a producer's requests, which together may take `timeoutMs`. */
+/** How long a producer's commit or query may take, and each of its requests. Null leaves that to the client. */
+export type ProducerTimeouts = { readonly totalMs: number; readonly requestMs: number | null };
+
+/** Runs the requests of a producer's commit or query. */
 export async function withinTime<Result>(
-  timeoutMs: number,
-  requests: (signal: AbortSignal) => Promise<Result>,
+  { totalMs, requestMs }: ProducerTimeouts,
+  requests: (callOptions: CallOptions & { readonly signal: AbortSignal }) => Promise<Result>,
 ): Promise<Result> {
-  const signal = AbortSignal.timeout(timeoutMs);
+  const signal = AbortSignal.timeout(totalMs);
   try {
-    return await requests(signal);
+    return await requests(requestMs === null ? { signal } : { signal, timeoutMs: requestMs });
   } catch (error) {
     if (!(signal.aborted && error instanceof QuorateError && error.code === 'cancelled')) throw error;
     const code = error.outcome === 'unknown' ? 'unknown-outcome' : 'deadline-exceeded';
-    throw new QuorateError(code, `the cluster did not finish the call within ${timeoutMs} ms`, {
+    throw new QuorateError(code, `the cluster did not finish the call within ${totalMs} ms`, {
       cause: error,
     });
   }

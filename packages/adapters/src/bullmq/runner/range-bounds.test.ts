@@ -8,7 +8,6 @@ import { RangeBounds } from './range-bounds.ts';
 import { TransactSnapshot } from './snapshots.ts';
 
 const client = await startMember();
-const { signal } = new AbortController();
 
 test('a long range is consumed in order, also with keys added near its beginning, and seldom counted whole', async () => {
   const left = Array.from({ length: 3_000 }, (_, index) => `long/${digits(index * 2)}`);
@@ -24,7 +23,7 @@ test('a long range is consumed in order, also with keys added near its beginning
         if (typeof part.to !== 'string' && left.length > 1_000) wholeReads += 1;
         return tx.range(part, options);
       };
-      const snapshot = new TransactSnapshot({ range } as unknown as Tx, bounds, signal);
+      const snapshot = new TransactSnapshot({ range } as unknown as Tx, bounds, {});
       const keys = await Array.fromAsync(firstOf(snapshot.keys(spanOf('long/', 'long/'), 50), 50));
       for (const key of keys) tx.delete(key);
       return keys;

@@ -1,4 +1,4 @@
-import type { QuorateClient } from '@quorate/client';
+import type { CallOptions, QuorateClient } from '@quorate/client';
 import { isBefore, type KeySpan } from './key-span.ts';
 import { RecentMap } from './recent-map.ts';
 
@@ -22,10 +22,10 @@ export class RangeBounds {
   }
 
   /** Resolves to null if the range should be read without a bound. */
-  async of({ prefix, from, to }: KeySpan, signal: AbortSignal): Promise<string | null> {
+  async of({ prefix, from, to }: KeySpan, callOptions: CallOptions): Promise<string | null> {
     const known = this.#known.obtain(prefix, () => ({ bound: null, readsLeft: readsBeforeBound }));
     if (known.readsLeft-- <= 0) {
-      const options = { limit: keysWithinBound, keysOnly: true, signal };
+      const options = { limit: keysWithinBound, keysOnly: true, ...callOptions };
       const { items, more } = await this.#client.rangePage({ from, to }, options);
       known.bound = more ? (items.at(-1)?.keyText() ?? null) : null;
       known.readsLeft = readsPerBound;

@@ -26,13 +26,13 @@ export class TransactSnapshot implements Snapshot {
   readonly #tx: Tx;
   readonly #values = new Map<string, Promise<string | null>>();
   readonly #bounds: RangeBounds;
-  readonly #signal: AbortSignal;
+  readonly #callOptions: CallOptions;
   #ranges = 0;
 
-  constructor(tx: Tx, bounds: RangeBounds, signal: AbortSignal) {
+  constructor(tx: Tx, bounds: RangeBounds, callOptions: CallOptions) {
     this.#tx = tx;
     this.#bounds = bounds;
-    this.#signal = signal;
+    this.#callOptions = callOptions;
   }
 
   get comparisons(): number {
@@ -47,7 +47,7 @@ export class TransactSnapshot implements Snapshot {
   }
 
   async *keys(span: KeySpan, expected: number): AsyncGenerator<string, void> {
-    const bound = await this.#bounds.of(span, this.#signal);
+    const bound = await this.#bounds.of(span, this.#callOptions);
     const options = { keysOnly: true, pageSize: pageSizeFor(expected) };
     this.#ranges += 1;
     for await (const entry of this.#tx.range({ from: span.from, to: bound ?? span.to }, options))
@@ -73,10 +73,10 @@ export class RevisionSnapshot implements Snapshot {
   readonly #options: CallOptions & { readonly revision: number };
   readonly #reader: KeyReader;
 
-  constructor(client: QuorateClient, revision: number, signal: AbortSignal) {
+  constructor(client: QuorateClient, revision: number, callOptions: CallOptions) {
     this.#client = client;
     this.revision = revision;
-    this.#options = { revision, signal };
+    this.#options = { revision, ...callOptions };
     this.#reader = new KeyReader(client, this.#options);
   }
 

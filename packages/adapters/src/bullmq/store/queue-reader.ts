@@ -1,4 +1,4 @@
-import type { KeyRange, KeyValue, QuorateClient, RangeOptions } from '@quorate/client';
+import type { CallOptions, KeyRange, KeyValue, QuorateClient, RangeOptions } from '@quorate/client';
 import { numberOf } from './given.ts';
 import { type JobRecord, type Meta, parseMeta, type QueueKeys, type Status } from './layout.ts';
 import { fromJson } from './queue-transaction.ts';
@@ -15,16 +15,20 @@ export const allRanks: Ranks = { start: 0, end: -1, isAscending: true };
 export class QueueReader {
   readonly client: QuorateClient;
   readonly keys: QueueKeys;
-  readonly signal: AbortSignal;
+  readonly callOptions: CallOptions & { readonly signal: AbortSignal };
 
-  constructor(client: QuorateClient, keys: QueueKeys, signal: AbortSignal) {
+  constructor(
+    client: QuorateClient,
+    keys: QueueKeys,
+    callOptions: CallOptions & { readonly signal: AbortSignal },
+  ) {
     this.client = client;
     this.keys = keys;
-    this.signal = signal;
+    this.callOptions = callOptions;
   }
 
   async text(key: string): Promise<string | null> {
-    return (await this.client.get(key, { signal: this.signal }))?.text() ?? null;
+    return (await this.client.get(key, this.callOptions))?.text() ?? null;
   }
 
   async json<Value>(key: string): Promise<Value | null> {
@@ -36,19 +40,17 @@ export class QueueReader {
   }
 
   async revision(): Promise<number> {
-    return (await this.client.rangePage({ key: this.keys.meta }, { countOnly: true, signal: this.signal }))
+    return (await this.client.rangePage({ key: this.keys.meta }, { countOnly: true, ...this.callOptions }))
       .revision;
   }
 
   async count(range: KeyRange, revision = 0): Promise<number> {
-    return this.client.count(range, { revision, signal: this.signal });
+    return this.client.count(range, { revision, ...this.callOptions });
   }
 
   /** Both parts of a job at one revision. */
   async job(id: string, keys: QueueKeys = this.keys): Promise<{ content: JobRecord; status: Status } | null> {
-    const [record, status] = await this.client.getMany([keys.job(id), keys.status(id)], {
-      signal: this.signal,
-    });
+    const [record, status] = await this.client.getMany([keys.job(id), keys.status(id)], this.callOptions);
     const content = fromJson<JobRecord>(record?.text() ?? null);
     return content && { content, status: fromJson<Status>(status?.text() ?? null) ?? content.initial };
   }
@@ -60,7 +62,7 @@ export class QueueReader {
   async list(range: KeyRange, options: RangeOptions = {}): Promise<KeyValue[]> {
     const pageSize = options.keysOnly === true ? pageKeys : 500;
     const entries: KeyValue[] = [];
-    for await (const entry of this.client.range(range, { pageSize, ...options, signal: this.signal }))
+    for await (const entry of this.client.range(range, { pageSize, ...options, ...this.callOptions }))
       entries.push(entry);
     return entries;
   }
@@ -73,7 +75,7 @@ export class QueueReader {
   ): Promise<{ entries: KeyValue[]; count: number }> {
     const { count, revision } = await this.client.rangePage(
       { prefix },
-      { countOnly: true, signal: this.signal },
+      { countOnly: true, ...this.callOptions },
     );
     const [start, end] = boundsOf(ranks, count);
     if (start >= end) return { entries: [], count };
