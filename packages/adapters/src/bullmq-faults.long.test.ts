@@ -1,25 +1,23 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { QuorateClient, QuorateError } from '@quorate/client';
+import { QuorateClient } from '@quorate/client';
 import type { FlowJob, WorkerOptions } from 'bullmq';
 import { type TestCluster, withTestCluster } from 'quorate/testing';
 import { damageOf } from './testing/queue-audit.ts';
+import {
+  atCommit,
+  ended,
+  endOutage,
+  isolateMembers,
+  outages,
+  root,
+  startProducer,
+} from './testing/queue-outages.ts';
 import { type Coverage, QueueUnderFaults } from './testing/queue-under-faults.ts';
 import { type SimulatedJob, SimulatedProgram } from './testing/simulated-program.ts';
 
-const root = 'bullmq/bull:q/';
 const shortLocks = { lockDuration: 2_000, stalledInterval: 1_000 };
-
-/** Starts a producer for the queue `q`, whose calls run in its process. */
-async function startProducer(cluster: TestCluster, name = 'producer', options = {}) {
-  const program = SimulatedProgram.start(cluster, name, options);
-  const queue = program.queue('q');
-  const call = async <Result>(code: (own: typeof queue) => Promise<Result>): Promise<Result> =>
-    program.run(async () => code(queue));
-  await call(async () => queue.waitUntilReady());
-  return { program, call };
-}
 
 /** Starts a worker whose jobs run until the test ends them. */
 function startWorker(cluster: TestCluster, name: string, options: Partial<WorkerOptions> = {}) {
@@ -39,32 +37,8 @@ function startWorker(cluster: TestCluster, name: string, options: Partial<Worker
   return { program, worker, started, reported, run };
 }
 
-/** Calls `fault` when the leader has applied a number of commits that change the prefix, before it can answer the last. */
-async function atCommit(cluster: TestCluster, prefix: string, fault: () => void, count = 1): Promise<void> {
-  const { client } = await cluster.until(() => cluster.leader);
-  const { revision } = await client.rangePage({ key: 'none' });
-  const revisions = new Set<number>();
-  for await (const { entry } of client.watch({ prefix }, { startRevision: revision + 1 }))
-    if (revisions.add(entry.modRevision).size === count) return fault();
-}
-
-function isolateMembers(cluster: TestCluster): void {
-  for (const member of cluster.members) cluster.partition(member);
-}
-
-async function endOutage(cluster: TestCluster): Promise<void> {
-  cluster.heal();
-  for (const member of cluster.members) if (!member.isRunning) await cluster.restart(member);
-}
-
 async function compactAll({ client }: TestCluster): Promise<void> {
   await client.compact((await client.put('unrelated', '')).revision);
-}
-
-/** Waits for a promise, but fails instead of hanging. */
-async function ended<Result>(cluster: TestCluster, promise: Promise<Result>): Promise<Result> {
-  await cluster.until(async () => Promise.allSettled([promise]), { withinMs: 120_000 });
-  return promise;
 }
 
 function summaryOf(job: SimulatedJob | undefined): object {
@@ -73,13 +47,6 @@ function summaryOf(job: SimulatedJob | undefined): object {
 }
 
 const firstAttempt = { returnvalue: 'done', attemptsMade: 1, attemptsStarted: 1, stalledCounter: 0 };
-
-const outages: Readonly<Record<string, (cluster: TestCluster) => void>> = {
-  'the leader is killed': (cluster) => cluster.kill(cluster.leader ?? 'n1'),
-  'the leader is cut off': (cluster) => cluster.partition(cluster.leader ?? 'n1'),
-  'all members are killed': (cluster) => cluster.members.forEach((member) => cluster.kill(member)),
-  'all members are cut off': isolateMembers,
-};
 
 describe('BullMQ under random faults', () => {
   it('ends every job once, keeps flows whole and limits unbroken, and delivers each event once', async (context) => {
@@ -497,104 +464,6 @@ describe('a BullMQ worker with a slow store', () => {
       const rival = startWorker(cluster, 'rival', shortLocks);
       await rival.run(0);
       assert.deepEqual(rival.reported, ['stalled 1']);
-    });
-  });
-});
-
-describe('a BullMQ producer in an outage', () => {
-  const isUnknown = (error: unknown): boolean => error instanceof QuorateError && error.outcome === 'unknown';
-
-  it('rejects with the outcome none if it reaches no member, and adds nothing later', async () => {
-    await withTestCluster({}, async (cluster) => {
-      const { call } = await startProducer(cluster);
-      isolateMembers(cluster);
-      const adds = Array.from({ length: 200 }, async () => call(async (queue) => queue.add('job', {})));
-      for (const add of await ended(cluster, Promise.allSettled(adds))) {
-        assert.ok(add.status === 'rejected' && add.reason instanceof QuorateError);
-        assert.deepEqual([add.reason.isOutage, add.reason.outcome], [true, 'none']);
-      }
-      cluster.heal();
-      await cluster.advance(30_000);
-      assert.equal(await call(async (queue) => queue.count()), 0);
-    });
-  });
-
-  for (const size of [1, 200]) {
-    for (const isLong of [false, true]) {
-      it(`adds ${size} jobs once if the answer is lost in a ${isLong ? 'long' : 'short'} partition`, async () => {
-        await withTestCluster({}, async (cluster) => {
-          const { call } = await startProducer(cluster);
-          const cut = atCommit(cluster, `${root}job/`, () => cluster.partition('producer'));
-          await cluster.advance(100);
-          const jobs = Array.from({ length: size }, () => ({ name: 'job', data: {} }));
-          const adding = call(async (queue) => (size === 1 ? queue.add('job', {}) : queue.addBulk(jobs)));
-          await ended(cluster, cut);
-          if (isLong) await assert.rejects(ended(cluster, adding), isUnknown);
-          else await cluster.advance(1_000);
-          cluster.heal();
-          if (!isLong) await ended(cluster, adding);
-          await cluster.advance(30_000);
-          assert.equal(await call(async (queue) => queue.count()), size);
-        });
-      });
-    }
-  }
-
-  for (const [name, begin] of Object.entries(outages)) {
-    it(`waits beyond the client's timeout if its own timeoutMs allows that, when ${name}`, async () => {
-      await withTestCluster({}, async (cluster) => {
-        const { call } = await startProducer(cluster, 'producer', { timeoutMs: 100_000 });
-        const through = async <Result>(result: Promise<Result>): Promise<Result> => {
-          await Promise.race([result, cluster.advance(20_000)]);
-          await endOutage(cluster);
-          return ended(cluster, result);
-        };
-        const beforeAnswer = async (): Promise<void> =>
-          atCommit(cluster, `${root}job/`, () => begin(cluster));
-        let count = 0;
-        // These commit by `transact`, from the cache, and as one large commit.
-        for (const { earlierAdds, size } of [
-          { earlierAdds: 0, size: 1 },
-          { earlierAdds: 8, size: 1 },
-          { earlierAdds: 0, size: 200 },
-        ]) {
-          const jobs = Array.from({ length: size }, () => ({ name: 'job', data: {} }));
-          for (const fault of [begin, beforeAnswer]) {
-            for (let index = 0; index < earlierAdds; index += 1)
-              await call(async (queue) => queue.add('job', {}));
-            const cut = Promise.resolve(fault(cluster));
-            await cluster.advance(100);
-            await through(Promise.all([cut, call(async (queue) => queue.addBulk(jobs))]));
-            await cluster.advance(5_000);
-            count += earlierAdds + size;
-          }
-        }
-        begin(cluster);
-        assert.equal(await through(call(async (queue) => queue.count())), count);
-      });
-    });
-  }
-
-  it('rejects when its own timeoutMs has passed', async () => {
-    await withTestCluster({}, async (cluster) => {
-      const { call } = await startProducer(cluster, 'producer', { timeoutMs: 30_000 });
-      isolateMembers(cluster);
-      const adding = call(async (queue) => queue.add('job', {}));
-      await Promise.race([adding, cluster.advance(25_000)]);
-      await assert.rejects(ended(cluster, adding), { isOutage: true, outcome: 'none' });
-      cluster.heal();
-      await cluster.advance(30_000);
-      assert.equal(await call(async (queue) => queue.count()), 0);
-
-      const cut = atCommit(cluster, `${root}job/`, () => cluster.partition('producer'));
-      await cluster.advance(100);
-      await assert.rejects(
-        ended(cluster, Promise.all([cut, call(async (queue) => queue.add('job', {}))])),
-        isUnknown,
-      );
-      cluster.heal();
-      await cluster.advance(30_000);
-      assert.equal(await call(async (queue) => queue.count()), 1);
     });
   });
 });
