@@ -55,6 +55,56 @@ test('a chain without a snapshot is no gap if the backup has passed it, though i
   await assert.rejects(newest(21, 9600), /lacks a snapshot/);
 });
 
+/** A chain without a snapshot, a chain that has passed it, and the newest one, whose leader's clock is an hour behind. */
+async function afterStepBack(changes = {}, historyIds: readonly bigint[] = []) {
+  const hourMs = 3_600_000;
+  const abandoned = {
+    ...old,
+    kind: 'segment',
+    chain: newChainName(hourMs, 0),
+    firstIndex: 6,
+    index: 7,
+    previousLink: 0,
+    wallMs: hourMs,
+    ...changes.abandoned,
+  };
+  const passing = {
+    ...old,
+    chain: newChainName(hourMs + 1000, 0),
+    index: 10,
+    revision: 8,
+    wallMs: hourMs + 1000,
+    ...changes.passing,
+  };
+  const chain = newChainName(hourMs + 2000, replacementCheck(passing.chain, hourMs + 2000));
+  const objects = [abandoned, passing, { ...underSlowClock, chain, ...changes.newest }];
+  const records = historyIds.map((historyId, at) => timelineRecordName({ ...objects[at], historyId }));
+  const names = [...objects.map(objectName), ...records].toSorted();
+  const { chains } = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
+  return chooseSpan(chains, { kind: 'newest' }).span.end.revision;
+}
+
+test('a chain without a snapshot is no gap if a chain before the newest has passed it', async () => {
+  assert.equal(await afterStepBack(), 12);
+  assert.equal(await afterStepBack({}, [0xan, 0xan, 0xan]), 12);
+  const unrelated = { newest: { chain: newChainName(3_602_000, 0) } };
+  await assert.rejects(afterStepBack(unrelated), { code: 'ambiguous', message: /choose one with --chain/ });
+});
+
+test('an earlier chain passes only what it has reached in its own timeline, and what began before the newest chain', async () => {
+  const refusal = { code: 'missing', message: /lacks a snapshot.*--index 20/ };
+  for (const abandoned of [
+    { index: 11 },
+    { revision: 9 },
+    { wallMs: 3_601_001 },
+    { chain: newChainName(3_603_000, 0) },
+  ])
+    await assert.rejects(afterStepBack({ abandoned }), refusal);
+  await assert.rejects(afterStepBack({ passing: { revision: 13 } }), refusal);
+  await assert.rejects(afterStepBack({}, [0xan, 0xbn, 0xan]), refusal);
+  await assert.rejects(afterStepBack({}, [0xbn, 0xan, 0xan]), refusal);
+});
+
 test('the state after a gap may be in the chain that was replaced', async () => {
   const replacing = { ...old, chain: newChainName(900, replacementCheck(old.chain, 900)), wallMs: 1000 };
   const names = [{ ...old, index: 20, revision: 12 }, replacing].map(objectName).toSorted();

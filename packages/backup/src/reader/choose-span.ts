@@ -243,11 +243,9 @@ function unrivalled(
 /** Throws a BackupError `missing` if there are entries after a span that no snapshot leads to. */
 export function expectNothingLater(chains: readonly Chain[], { chain, span }: ChainSpan): void {
   const { end } = span;
-  // The timestamps of a span may go back, so its end need not have the latest. Another timeline does not show what has passed.
   const isPassed = (other: Chain, segment: LogTimeMark): boolean =>
-    (haveOtherTimelines(other, chain) ? [] : [...span.snapshots, ...span.segments]).some(
-      ({ index, revision, wallMs }) =>
-        index >= segment.index && revision >= segment.revision && wallMs >= segment.wallMs,
+    witnessesFor(other, chains, { chain, span }).some(
+      (mark) => hasReached(mark, segment) && mark.wallMs >= segment.wallMs && hasReached(end, mark),
     );
   for (const other of chains) {
     // Retention leaves segments before a snapshot, and they are no gap.
@@ -266,6 +264,23 @@ export function expectNothingLater(chains: readonly Chain[], { chain, span }: Ch
       advice`the chain ${other.chain} goes on to ${describeMark(last)}, but has a gap: it lacks ${lack}. The newest state that can be restored is ${offer(chain, end)}`,
     );
   }
+}
+
+/**
+ * The objects that can show that the backup has passed the chain `other` on its way to a span. Timestamps may go back, so the latest
+ * need not be at the span's end. If the span's chain began after `other`, it may be in an earlier span. Another timeline shows nothing.
+ */
+function witnessesFor(other: Chain, chains: readonly Chain[], place: ChainSpan): readonly LogTimeMark[] {
+  if (haveOtherTimelines(other, place.chain)) return [];
+  const spans =
+    other.chain < place.chain.chain
+      ? withinTimeline(withinTimeline(chains, place.chain), other).flatMap((chain) => chain.spans)
+      : [place.span];
+  return spans.flatMap(({ snapshots, segments }) => [...snapshots, ...segments]);
+}
+
+function hasReached(mark: LogTimeMark, { index, revision }: LogTimeMark): boolean {
+  return mark.index >= index && mark.revision >= revision;
 }
 
 export function spansByAge(chains: readonly Chain[]): readonly ChainSpan[] {
