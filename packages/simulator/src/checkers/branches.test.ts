@@ -33,3 +33,14 @@ test('a cluster returns to a branch only when a volume changes', () => {
   read('a');
   assert.deepEqual(found, ['n1 serves a, while the cluster also serves a branch without it']);
 });
+
+test('only the writes of a rival majority may be served after a read has lacked them', () => {
+  const { branches, found } = checkerOf('a', 'b', 'c');
+  const read = (...keys: readonly string[]): readonly string[] =>
+    branches.observeRead({ who: 'n1', keys }, branches.beginRead(), (key) => key === 'b');
+  assert.deepEqual(read('a'), ['b', 'c']);
+  read('a', 'b');
+  assert.deepEqual(found, []);
+  read('a', 'b', 'c');
+  assert.deepEqual(found, ['n1 serves c, while the cluster also serves a branch without it']);
+});

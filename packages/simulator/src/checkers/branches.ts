@@ -76,14 +76,21 @@ export class Branches {
     return { acknowledgedCount: this.#acknowledged.size, abandoned: new Set(this.#abandoned) };
   }
 
-  /** Checks a linearizable read during which no volume has changed. Returns the acknowledged writes that it lacks. */
-  observeRead(holding: Pick<Holding, 'who' | 'keys'>, start: ReadStart): readonly string[] {
+  /**
+   * Checks a linearizable read during which no volume has changed. Returns the acknowledged writes that it lacks. No later read
+   * may have one of those, unless another majority has it, which can serve without the members of this read.
+   */
+  observeRead(
+    holding: Pick<Holding, 'who' | 'keys'>,
+    start: ReadStart,
+    isOfRivalMajority: (key: string) => boolean = () => false,
+  ): readonly string[] {
     const keys = new Set(this.observe(holding));
     const revived = holding.keys.find((key) => start.abandoned.has(key));
     if (revived !== undefined)
       this.#fail(`${holding.who} serves ${revived}, while the cluster also serves a branch without it`);
     const missing = [...this.#acknowledged].slice(0, start.acknowledgedCount).filter((key) => !keys.has(key));
-    for (const key of missing) this.#abandoned.add(key);
+    for (const key of missing) if (!isOfRivalMajority(key)) this.#abandoned.add(key);
     return missing;
   }
 

@@ -30,3 +30,12 @@ test('pipelined writes leave a deaf leader although their first copy has failed'
   assert.equal(figures.progress?.elections, 1);
   assert.match(trace.join('\n'), /one-way.*heard no quorum/s);
 });
+
+test('old volumes of two replaced members lead beside the real cluster, until the alarm STALE stops them', async () => {
+  const { violation, trace } = await runInThread(drawPlan(554732829, {}), 'story');
+  assert.equal(violation, null, violation?.explanation);
+  assert.match(
+    trace.join('\n'),
+    /in place of 5.*in place of 2.*volume real-n5.*n5 +now leader.*n5 +alarm STALE/s,
+  );
+});

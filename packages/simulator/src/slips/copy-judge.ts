@@ -15,6 +15,7 @@ import {
   type LogPosition,
   repeatTerm,
 } from './log-position.ts';
+import { haveRivalMajorities } from './rival-majorities.ts';
 import type { RestoredSpan } from './slip-backup.ts';
 import type { ClientWatcher } from './slip-client.ts';
 import type { SlipHost, VolumeWatcher } from './slip-host.ts';
@@ -105,11 +106,16 @@ export class CopyJudge implements VolumeWatcher, ClientWatcher {
       if (this.#changedAtUs !== null && this.#changedAtUs >= confirmedUs) return;
       const holding = holdingOf(volume, replica);
       const members = membersOf(replica.status().configuration);
-      for (const key of this.timelines.observeRead(holding, start)) {
+      const mounted = this.#hosts.flatMap((host) => (host.volume === null ? [] : this.recordOf(host.volume)));
+      const isOfRivalMajority = (key: string): boolean =>
+        mounted.some(
+          (other) => other.writes.has(key) && haveRivalMajorities(this.recordOf(volume), other, mounted),
+        );
+      for (const key of this.timelines.observeRead(holding, start, isOfRivalMajority)) {
         const what = `${holding.who} serves without the acknowledged ${key}`;
-        const holders = this.#hosts
-          .flatMap((host) => (host.volume === null ? [] : this.recordOf(host.volume)))
-          .filter(({ writes, memberId }) => writes.has(key) && members.some((id) => id === memberId));
+        const holders = mounted.filter(
+          ({ writes, memberId }) => writes.has(key) && members.some((id) => id === memberId),
+        );
         if (this.#changedAtUs === null || holders.length * 2 > members.length) this.#fail('branches', what);
         if (this.#isProvenByBackup(key, holding.keys) || holders.some(({ isSetBack }) => !isSetBack))
           this.staleRead = { atUs: kernel.nowUs, what };
