@@ -10,6 +10,8 @@ const lapseMinMs = 500;
 const lapseMinHeartbeats = 3;
 /** The election timeouts for two round trips and a flush, of which one may have to be repeated. */
 const commitTimeouts = 2;
+/** A member that holds requests lets them go on after so many election timeouts in which it has deleted no key. */
+const holdTimeouts = 5;
 
 type Timing = Pick<ClusterPlan, 'tickMs' | 'heartbeatTicks' | 'electionTimeoutTicks'>;
 
@@ -39,6 +41,36 @@ export type TimeKnowledge = Timing &
     /** Before this, the running members could not tell a clock that is behind from the right one. */
     readonly wallTimeKnownMs: number;
   };
+
+/** How far the deletions had come when a member answered a call. */
+export type DeletionProgress = {
+  /** When the outage ended for this member. */
+  readonly backMs: number;
+  /** When this member has applied the end of a lease or a snapshot, in ascending order. */
+  readonly appliedMs: readonly number[];
+  /** The time for which the key's deletion was in the log of its leader, and not committed. Null if no leader has logged it. */
+  readonly uncommitted: { readonly sinceMs: number; readonly untilMs: number } | null;
+};
+
+/**
+ * Whether a key that expired in an outage was found only because no majority has taken its deletion in time. The leader has logged
+ * the deletion, its commit is overdue, and the member has held its requests for as long as the manual says.
+ */
+export function isDeletionStalled(
+  key: ExpiringKey,
+  { isFound, askedMs, answeredMs }: Sighting,
+  time: TimeKnowledge,
+  { backMs, appliedMs, uncommitted }: DeletionProgress,
+): boolean {
+  if (!isFound || key.answeredMs + key.ttlMs > backMs || uncommitted === null) return false;
+  const timeoutMs = time.electionTimeoutTicks * time.tickMs;
+  const { sinceMs, untilMs } = uncommitted;
+  if (askedMs > untilMs || Math.min(untilMs, answeredMs) - sinceMs <= commitTimeouts * timeoutMs)
+    return false;
+  const holdMs = (holdTimeouts * timeoutMs) / Math.max(1, ...time.clockRates);
+  const progressMs = [backMs, ...appliedMs.filter((ms) => ms > backMs)];
+  return progressMs.some((ms, at) => (progressMs[at + 1] ?? answeredMs) - ms >= holdMs);
+}
 
 /** How long a key may outlast its TTL, apart from the drift of clocks. It depends neither on the TTL nor on any downtime. */
 function lateMaxMs(

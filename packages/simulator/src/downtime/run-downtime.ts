@@ -1,5 +1,6 @@
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
-import { checkKeyExpiry } from '../checkers/key-expiry.ts';
+import { KeyDeletions } from '../checkers/key-deletions.ts';
+import { checkKeyExpiry, isDeletionStalled } from '../checkers/key-expiry.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { durableMemoryMedium, EngineHost, volatileMedium } from '../cluster/engine-host.ts';
 import { Audience, type Report, type Violation } from '../cluster/run-observer.ts';
@@ -48,11 +49,12 @@ export async function runDowntime(
     report({ property: 'broken-run', explanation });
   };
   const mediumOf = drawn.engine === 'memory' ? volatileMedium : durableMemoryMedium;
+  const deletions = new KeyDeletions(kernel);
   const cluster = new Cluster({
     plan,
     kernel,
     trace,
-    audience: new Audience([]),
+    audience: new Audience([deletions]),
     engineHostOf: (host) => new EngineHost(mediumOf(), seededRandom(plan.seed, `engine.${host}`)),
     judgeEnd: ({ identity }, { error }) => {
       report({ property: 'member-failure', explanation: `${identity.name} ended itself: ${error.stack}` });
@@ -60,7 +62,9 @@ export async function runDowntime(
     },
   });
   kernel.schedule(0, () => {
-    new Downtime({ kernel, trace, cluster }, report).run(outages).then(() => (outcome.isDone = true), broken);
+    new Downtime({ kernel, trace, cluster }, deletions, report)
+      .run(outages)
+      .then(() => (outcome.isDone = true), broken);
   });
   await kernel.run(Number.MAX_SAFE_INTEGER, () => outcome.isDone || outcome.violation !== null).catch(broken);
   trace.story('fault', 'the outages end');
@@ -69,13 +73,15 @@ export async function runDowntime(
 
 class Downtime {
   readonly #parts: RunParts;
+  readonly #deletions: KeyDeletions;
   readonly #report: Report;
   readonly #random: RandomStream;
   readonly #probers: readonly KeyProber[];
 
-  constructor(parts: RunParts, report: Report) {
+  constructor(parts: RunParts, deletions: KeyDeletions, report: Report) {
     const { plan, members } = parts.cluster;
     this.#parts = parts;
+    this.#deletions = deletions;
     this.#report = report;
     this.#random = seededRandom(plan.seed, 'downtime');
     this.#probers = members.map(
@@ -129,15 +135,21 @@ class Downtime {
       stoppedMs: isStopped ? forMs : 0,
       wallTimeKnownMs: changesLeader ? this.#nowMs + forMs + wallTimeUnknownMs(outage) : 0,
     };
+    const endMs = this.#nowMs + forMs;
     // The first calls are on their way when the first member comes back.
     const leadMs = this.#random.pick([0, 5, 200]);
     await this.#sleep(forMs - leadMs);
     for (const { host, comeBack } of returns) cluster.afterMs(leadMs + (lateMs[host] ?? 0), comeBack);
     await Promise.all(
-      this.#probers.map(async (prober) =>
+      this.#probers.map(async (prober, host) =>
         prober.probe(dueMs, (key, sighting) => {
           const violation = checkKeyExpiry(key, sighting, time);
-          if (violation !== null) this.#report(violation);
+          if (violation === null) return;
+          const backMs = endMs + (lateMs[host] ?? 0);
+          const progress = { backMs, ...this.#deletions.progressOf(key.name, host) };
+          if (isDeletionStalled(key, sighting, time, progress))
+            trace.story('fault', `no majority has taken the deletion of ${key.name} in time`);
+          else this.#report(violation);
         }),
       ),
     );

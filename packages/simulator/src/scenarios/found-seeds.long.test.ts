@@ -39,3 +39,9 @@ test('old volumes of two replaced members lead beside the real cluster, until th
     /in place of 5.*in place of 2.*volume real-n5.*n5 +now leader.*n5 +alarm STALE/s,
   );
 });
+
+test('members serve an expired key after a pause if no majority takes its deletion', async () => {
+  const { violation, trace } = await runInThread(drawPlan(2694295103114, {}), 'story');
+  assert.equal(violation, null, violation?.explanation);
+  assert.match(trace.join('\n'), /some keys may have expired.*no majority has taken the deletion/s);
+});
