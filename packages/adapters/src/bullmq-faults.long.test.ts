@@ -444,23 +444,26 @@ describe('a BullMQ worker with a slow store', () => {
       const { program, worker } = startWorker(cluster, 'holder', { ...shortLocks, autorun: false });
       await program.run(async () => worker.getNextJob('first'));
       const { prototype } = QuorateClient;
-      const transact = Reflect.get(prototype, 'transact');
-      // Every commit is late, so each renewal is a reason for another one.
-      const slow = context.mock.method(
-        prototype,
-        'transact',
-        async function (this: QuorateClient, ...args: unknown[]) {
-          await sleep(1_500);
-          return Reflect.apply(transact, this, args);
-        },
-      );
+      // Every claim and every renewal is late, so each renewal is a reason for another one.
+      const slow = (['transact', 'getMany'] as const).map((method) => {
+        const original = Reflect.get(prototype, method);
+        return context.mock.method(
+          prototype,
+          method,
+          async function (this: QuorateClient, ...args: unknown[]) {
+            await sleep(1_500);
+            return Reflect.apply(original, this, args);
+          },
+        );
+      });
       await ended(
         cluster,
         program.run(async () => worker.getNextJob('second', { block: false })),
       );
       await cluster.advance(30_000);
-      assert.equal(slow.mock.callCount(), 4, 'one claim and three renewals');
-      slow.mock.restore();
+      const counts = slow.map(({ mock }) => mock.callCount());
+      assert.deepEqual(counts, [1, 6], 'one claim, with three renewals during it and three after it');
+      for (const { mock } of slow) mock.restore();
       const rival = startWorker(cluster, 'rival', shortLocks);
       await rival.run(0);
       assert.deepEqual(rival.reported, ['stalled 1']);

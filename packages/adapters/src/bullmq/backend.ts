@@ -129,8 +129,11 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     jobOptions: JobsOptions,
     producerId?: string,
   ): Promise<string | null> {
-    return this.submit(
-      advanceScheduler(this.queue, { id, nextOfPattern, jobOptions: copyOf(jobOptions) }, producerId),
+    // BullMQ makes this call between the claim of a scheduler's job and its start.
+    return this.renewals.holdUp(
+      this.submit(
+        advanceScheduler(this.queue, { id, nextOfPattern, jobOptions: copyOf(jobOptions) }, producerId),
+      ),
     );
   }
 

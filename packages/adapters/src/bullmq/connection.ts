@@ -24,6 +24,9 @@ export type ClientRecord = {
   readonly since: number;
 };
 
+/** A call that `close` waits for. Only a call in a lane can be withdrawn. */
+export type TrackedCall<Result> = Pick<Call<Result>, 'result'> & Partial<Pick<Call<Result>, 'withdraw'>>;
+
 /** The part of a backend that names its queue, sends its calls, and ends them. */
 export abstract class Connection extends EventEmitter {
   readonly minimumBlockTimeout = 0.001;
@@ -119,10 +122,10 @@ export abstract class Connection extends EventEmitter {
     return this.track(this.queues.submit(queue, this.role, operation));
   }
 
-  protected async track<Result>(call: Call<Result>): Promise<Result> {
+  protected async track<Result>(call: TrackedCall<Result>): Promise<Result> {
     const { promise, resolve, reject } = Promise.withResolvers<Result>();
     this.#calls.set(promise, () => {
-      call.withdraw(connectionClosed());
+      call.withdraw?.(connectionClosed());
       reject(connectionClosed());
     });
     call.result.then(resolve, reject);
@@ -136,6 +139,11 @@ export abstract class Connection extends EventEmitter {
   /** Runs a query after all earlier operations. */
   protected async read<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result> {
     await this.queues.settled(this.queue, this.role);
+    return this.outsideLane(query);
+  }
+
+  /** Runs requests at once, within a producer's time or through a worker's outages. */
+  protected async outsideLane<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result> {
     if (this.role === 'producer') return this.queues.read(this.queue, query);
     return this.readPatiently(this.ended, query);
   }

@@ -7,10 +7,11 @@ import type {
   MoveToWaitingChildrenOpts,
   RetryJobOpts,
 } from 'bullmq';
-import { HeldClaims, isLate } from './background/held-claims.ts';
+import { renewClaims } from './background/renew-claims.ts';
+import { Renewals } from './background/renewals.ts';
 import { StalledCheck } from './background/stalled-check.ts';
 import { waitForJob, type WakeUp } from './background/wait-for-job.ts';
-import { briefly, shutdownWaitMs } from './connection.ts';
+import { briefly, shutdownWaitMs, type TrackedCall } from './connection.ts';
 import { updateProgress } from './operations/changes.ts';
 import { type Claimant, claimJob, type Next } from './operations/claim.ts';
 import {
@@ -18,23 +19,26 @@ import {
   delayJob,
   type Finish,
   finishJob,
+  type Following,
   type Held,
-  type LaterDeadline,
   type NextClaimant,
-  renewClaim,
   retryJob,
   returnJob,
 } from './operations/finish.ts';
 import { ReadingBackend } from './reading-backend.ts';
-import type { Call } from './runner/lane.ts';
 import { connectionClosed, pause } from './runner/outages.ts';
+import { numberOf } from './store/given.ts';
 import type { Status } from './store/layout.ts';
 import { checkSize, cutFailure, cutStacktrace } from './store/limits.ts';
+import type { Operation } from './store/queue-transaction.ts';
 
 /** A claim promotes due jobs for so many commits, about as many as Redis does, before it takes the best one so far. */
 const promotionStepsMax = 64;
-/** A renewal that has waited through an outage is repeated, but a store that is always slow must not hold a worker for ever. */
-const lateRenewalsMax = 3;
+/**
+ * The answer of an end that has not looked for a next job. For an empty array, BullMQ's worker would emit `drained`. This is no
+ * array to `Array.isArray`, so the worker just claims again, but a program that takes the answer apart finds it empty.
+ */
+const notClaimed = Object.freeze(Object.create([])) as [];
 
 type Keep = boolean | number | KeepJobs | undefined;
 type Moved = { result: Next | []; finishedOn: number };
@@ -42,8 +46,11 @@ type FailureFields = { readonly failedReason?: unknown; readonly stacktrace?: st
 
 /** The methods of BullMQ's backend that claim, hold and finish jobs. `IQueueBackend` has their contracts. */
 export abstract class WorkingBackend extends ReadingBackend {
-  readonly #claims = new HeldClaims();
-  #isCatchingUp = false;
+  protected readonly renewals: Renewals = new Renewals(
+    { renew: async (renewals) => this.outsideLane(async (reader) => renewClaims(reader, renewals)) },
+    this.settings,
+    this.ended,
+  );
   #blocking = newBlocking();
   #started: Promise<void> | null = null;
   #stalledCheck: StalledCheck | null = null;
@@ -74,13 +81,15 @@ export abstract class WorkingBackend extends ReadingBackend {
     const { signal } = this.#blocking;
     // As with Redis, a worker appears in `getWorkers` before it takes its first job.
     await (this.#started ??= briefly(this.waitUntilReady()));
-    for (let step = 1; ; step += 1) {
-      const startMs = performance.now();
-      const claimed = await this.#claim(this.#claimant(token, name), step >= promotionStepsMax, signal);
-      // During a shutdown, a renewal could wait through another outage.
-      const next = await this.#confirm(claimed, token, startMs, !signal.aborted);
-      if (next !== null || signal.aborted) return next ?? [null, 0, 0, 0];
-    }
+    const claiming = async (): Promise<Next> => {
+      for (let step = 1; ; step += 1) {
+        const next = await this.#claimStep(this.#claimant(token, name), step >= promotionStepsMax, signal);
+        if (next !== null || signal.aborted) return next ?? [null, 0, 0, 0];
+      }
+    };
+    const next = await this.renewals.holdUp(claiming());
+    if (next[0] === null) this.renewals.noteEmptyClaim();
+    return next;
   }
 
   async moveToCompleted(
@@ -120,17 +129,15 @@ export abstract class WorkingBackend extends ReadingBackend {
   ): Promise<Next | []> {
     const changes = failureOf(options.fieldsToUpdate);
     const next = this.#nextClaimant(token, options.fetchNext);
-    const delaying = delayJob(
-      this.#release(id, token),
-      { from, delay },
-      { changes, countsAttempt: !options.skipAttempt, next },
-    );
     const startMs = performance.now();
-    return (await this.#confirm(await this.submit(delaying), token, startMs)) ?? [];
+    const following = await this.#end(id, token, (held) =>
+      delayJob(held, { from, delay }, { changes, countsAttempt: !options.skipAttempt, next }),
+    );
+    return this.#handOver(following, token, options.fetchNext, startMs);
   }
 
   async retryJob(id: string, isFirst: boolean, token = '0', options: RetryJobOpts = {}): Promise<void> {
-    await this.submit(retryJob(this.#release(id, token), isFirst, failureOf(options.fieldsToUpdate)));
+    await this.#end(id, token, (held) => retryJob(held, isFirst, failureOf(options.fieldsToUpdate)));
   }
 
   async moveToWaitingChildren(
@@ -138,31 +145,21 @@ export abstract class WorkingBackend extends ReadingBackend {
     token: string,
     { child }: MoveToWaitingChildrenOpts = {},
   ): Promise<boolean> {
-    const isMoved = await this.submit(
-      awaitChildren(this.#held(id, token), child && `${child.queue}:${child.id}`),
-    );
-    if (isMoved) this.#claims.remove(id, token);
-    return isMoved;
+    return this.#end(id, token, (held) => awaitChildren(held, child && `${child.queue}:${child.id}`));
   }
 
   async moveJobFromActiveToWait(id: string, token = '0'): Promise<number> {
-    return this.submit(returnJob(this.#release(id, token)));
+    return this.#end(id, token, returnJob);
   }
 
   async extendLock(id: string, token: string, durationMs: number): Promise<number> {
-    for (let renewals = 1; ; renewals += 1) {
-      const startMs = performance.now();
-      // If only a repeated renewal fails, the job's own completion has usually come in between.
-      if (!(await this.#renew(id, token, durationMs, 'replace'))) return renewals === 1 ? 0 : 1;
-      if (renewals === lateRenewalsMax || !isLate(startMs, durationMs)) return 1;
-    }
+    return Number((await this.extendLocks([id], [token], durationMs)).length === 0);
   }
 
-  async extendLocks(ids: string[], tokens: string[], durationMs: number): Promise<string[]> {
-    const renewed = await Promise.all(
-      ids.map(async (id, index) => this.extendLock(id, tokens[index] ?? '', durationMs)),
-    );
-    return ids.filter((_, index) => renewed[index] === 0);
+  async extendLocks(ids: string[], tokens: string[], duration: number): Promise<string[]> {
+    const lock = { durationMs: numberOf(duration), keepsLater: false };
+    const renewals = ids.map((id, index) => ({ id, token: tokens[index] ?? '', ...lock }));
+    return this.track({ result: this.renewals.extend(renewals) });
   }
 
   async updateProgress(id: string, progress: JobProgress): Promise<void> {
@@ -182,40 +179,19 @@ export abstract class WorkingBackend extends ReadingBackend {
     return this.#stalledCheck.run(this.ended);
   }
 
-  /**
-   * While a call of BullMQ waits through an outage, BullMQ neither renews its other jobs nor starts those that it has just
-   * claimed. Its next renewal would come after the check for stalled jobs, so a late call is followed by renewals at once.
-   */
-  protected override async track<Result>(call: Call<Result>): Promise<Result> {
+  protected override async track<Result>(call: TrackedCall<Result>): Promise<Result> {
     const startMs = performance.now();
     const result = await super.track(call);
-    const mayRenew = this.settings.skipLockRenewal !== true && !this.#isCatchingUp;
-    if (mayRenew && isLate(startMs, this.#lockDuration)) void this.#catchUp();
+    this.renewals.noteCall(startMs);
     return result;
   }
 
-  /** Renews the late claims, and does so again if another outage has delayed that. */
-  async #catchUp(): Promise<void> {
-    this.#isCatchingUp = true;
-    const lockDuration = this.#lockDuration;
-    for (let round = 1; round <= lateRenewalsMax && this.closing === undefined; round += 1) {
-      const startMs = performance.now();
-      const late = this.#claims.late(lockDuration);
-      // BullMQ's next renewal meets a lost job or a lasting error again, and reports it.
-      await Promise.allSettled(
-        late.map(async ({ id, token }) => this.#renew(id, token, lockDuration, 'keep')),
-      );
-      if (!isLate(startMs, lockDuration)) break;
-    }
-    this.#isCatchingUp = false;
-  }
-
-  /** Resolves to false if the job has been lost. */
-  async #renew(id: string, token: string, durationMs: number, later: LaterDeadline): Promise<boolean> {
-    this.#claims.noteRenewal(id, token);
-    const isHeld = await this.submit(renewClaim(this.#held(id, token), durationMs, later));
-    if (!isHeld && token !== '0') this.#claims.remove(id, token);
-    return isHeld;
+  /** Resolves to null if the claim must be repeated. */
+  async #claimStep(claimant: Claimant, mustDecide: boolean, signal: AbortSignal): Promise<Next | null> {
+    const startMs = performance.now();
+    const next = await this.#claim(claimant, mustDecide, signal);
+    // During a shutdown, a renewal could wait through another outage.
+    return next && this.#keep(next, claimant.token, startMs, !signal.aborted);
   }
 
   /** Resolves to null soon after the signal is aborted. If the claim succeeds after that, its job is put back. */
@@ -256,9 +232,9 @@ export abstract class WorkingBackend extends ReadingBackend {
     const retention =
       typeof keep === 'object' ? { ...keep } : { count: typeof keep === 'number' ? keep : keep ? 0 : -1 };
     const startMs = performance.now();
-    const { next, finishedOn, hasExcess } = await this.submit(
+    const { next, finishedOn, hasExcess } = await this.#end(job.id ?? '', token, (held) =>
       finishJob({
-        ...this.#release(job.id ?? '', token),
+        ...held,
         ...outcome,
         retention,
         attemptsMax: job.opts.attempts ?? 0,
@@ -267,41 +243,52 @@ export abstract class WorkingBackend extends ReadingBackend {
       }),
     );
     if (hasExcess) this.queues.finishRetention(this.queue, outcome.state, retention, this.ended);
-    return { result: (await this.#confirm(next, token, startMs)) ?? [], finishedOn };
+    return { result: await this.#handOver(next, token, fetchesNext, startMs), finishedOn };
   }
 
-  /**
-   * A claim whose answer has waited through an outage has an old deadline, and BullMQ would renew it only some seconds later.
-   * So this renews it at once. Resolves to null if the job has been lost meanwhile.
-   */
-  async #confirm(next: Next | null, token: string, startMs: number, mayWait = true): Promise<Next | null> {
-    if (!next?.[0] || token === '0') return next;
-    this.#claims.add(next[0].id, token, startMs);
-    if (!mayWait || !isLate(startMs, this.#lockDuration)) return next;
-    return (await this.extendLock(next[0].id, token, this.#lockDuration)) === 1 ? next : null;
+  /** Commits an operation that ends a claim. */
+  async #end<Result>(id: string, token: string, ending: (held: Held) => Operation<Result>): Promise<Result> {
+    const held = this.#held(id, token);
+    const call = this.queues.submit(this.queue, this.role, ending(held));
+    return this.renewals.end(held, this.track(call), call.conflicts);
   }
 
-  /** For an operation that ends the claim. */
-  #release(id: string, token: string): Held {
-    this.#claims.remove(id, token);
-    return this.#held(id, token);
+  /** The answer of an end about the next job. */
+  async #handOver(
+    following: Following,
+    token: string,
+    fetchesNext: boolean | undefined,
+    startMs: number,
+  ): Promise<Next | []> {
+    const { signal } = this.#blocking;
+    if (following === 'not-asked') return fetchesNext && !signal.aborted ? notClaimed : [];
+    if (following !== 'undecided' && following.length === 0) return following;
+    // The end has committed, so it must not reject. The worker's next claim meets a lasting error again, and reports it.
+    const [next] = await Promise.allSettled([
+      following === 'undecided'
+        ? this.#claimStep(this.#claimant(token), false, signal)
+        : this.#keep(following, token, startMs, true),
+    ]);
+    return (next.status === 'fulfilled' && next.value) || notClaimed;
+  }
+
+  /** Passes a claim to the renewals. Resolves to null if its job has been lost already. */
+  async #keep(next: Next, token: string, startMs: number, mayWait: boolean): Promise<Next | null> {
+    if (next[0] === null || token === '0') return next;
+    return (await this.renewals.add(next[0].id, token, startMs, mayWait)) ? next : null;
   }
 
   #held(id: string, token: string): Held {
     return { queue: this.queue, id, token };
   }
 
-  get #lockDuration(): number {
-    return this.settings.lockDuration ?? 30_000;
-  }
-
   #claimant(token: string, name = this.settings.name): Claimant {
-    return { token, name, lockDuration: this.#lockDuration, limiter: this.settings.limiter };
+    return { token, name, lockDuration: this.renewals.lockDuration, limiter: this.settings.limiter };
   }
 
   #nextClaimant(token: string, fetchesNext: boolean | undefined): NextClaimant {
     const { signal } = this.#blocking;
-    return () => (fetchesNext && !signal.aborted ? this.#claimant(token) : null);
+    return (tx) => (fetchesNext && !signal.aborted && !tx.isStarving ? this.#claimant(token) : null);
   }
 }
 

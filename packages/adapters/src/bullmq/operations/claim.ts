@@ -22,12 +22,16 @@ export type Next = [job: JobJson | null, id: string | 0, limitedMs: number, dueA
 /** Orders the claims of one millisecond. */
 let claims = 0;
 
-/** Resolves to null if it must be repeated, as when more due jobs must be promoted first and `mustDecide` is not set. */
+/**
+ * Resolves to null if it must be repeated, as when more due jobs must be promoted first and `mustDecide` is not set. A starving
+ * claim does so too, so that the ends of jobs that wait behind it in the lane can commit.
+ */
 export function claimJob(keys: QueueKeys, claimant: Claimant, mustDecide: boolean): Operation<Next | null> {
   return {
     reads: 2,
-    prefetch: async (tx, nextRank) => prefetchClaim(new JobTable(tx, keys), claimant, nextRank),
-    run: async (tx) => claim(new JobTable(tx, keys), claimant, mustDecide),
+    prefetch: async (tx, nextRank) =>
+      tx.isStarving || prefetchClaim(new JobTable(tx, keys), claimant, nextRank),
+    run: async (tx) => (tx.isStarving ? null : claim(new JobTable(tx, keys), claimant, mustDecide)),
   };
 }
 
@@ -55,7 +59,6 @@ export async function claim(queue: JobTable, claimant: Claimant, mustDecide: boo
   const { tx } = queue;
   const meta = await queue.meta();
   const dueAt = await promoteDue(queue);
-  if (!tx.isSmall) return null;
   const limit = {
     max: Number(meta.fields['max'] ?? claimant.limiter?.max),
     duration: Number(meta.fields['duration'] ?? claimant.limiter?.duration),
@@ -69,6 +72,7 @@ export async function claim(queue: JobTable, claimant: Claimant, mustDecide: boo
   if (waiting === undefined && dueAt <= tx.now && !mustDecide) return null;
   const entry = waiting ?? (await queue.first('prioritized', 1))[0];
   if (entry === undefined) return [null, 0, 0, dueAt === Infinity ? 0 : dueAt];
+  if (!tx.isSmall) return null;
   const job = await queue.loadEntry(entry);
   const content = job && (await queue.content(job.id));
   if (job === null || content === null) {

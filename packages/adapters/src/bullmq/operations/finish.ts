@@ -1,7 +1,6 @@
 // The ways in which a worker lets go of an active job.
-import { numberOf } from '../store/given.ts';
 import { digits, type FinishedState, type Limiter, type QueueKeys, type Status } from '../store/layout.ts';
-import { getJson, type Operation } from '../store/queue-transaction.ts';
+import { getJson, type Operation, type QueueTransaction } from '../store/queue-transaction.ts';
 import { claim, type Claimant, type Next, prefetchClaim, promoteDue } from './claim.ts';
 import { releaseAtFinish } from './deduplication.ts';
 import { moveToDelayed, moveToReady, waitingChildrenSlot } from './enqueue.ts';
@@ -14,8 +13,11 @@ import { prefetchRetention, removeExcess, type Retention } from './retention.ts'
 /** A job, and the token with which a worker has claimed it. */
 export type Held = { readonly queue: QueueKeys; readonly id: string; readonly token: string };
 
-/** Returns the worker if it wants its next job. That can change while the operation waits through an outage. */
-export type NextClaimant = () => Claimant | null;
+/** Returns the worker if this attempt should claim its next job. That can change while the operation waits. */
+export type NextClaimant = (tx: QueueTransaction) => Claimant | null;
+
+/** What an end has done about the worker's next job. An `undecided` claim must be repeated in a commit of its own. */
+export type Following = Next | [] | 'not-asked' | 'undecided';
 
 export type Finish = Held & {
   readonly state: FinishedState;
@@ -29,7 +31,7 @@ export type Finish = Held & {
 };
 
 export type Finished = {
-  readonly next: Next | null;
+  readonly next: Following;
   readonly finishedOn: number;
   readonly hasExcess: boolean;
 };
@@ -62,11 +64,11 @@ export function finishJob(finish: Finish): Operation<Finished> {
     reads: (retention.count ?? 0) > 0 || retention.age !== undefined ? 7 : 5,
     prefetch: async (tx, nextRank) => {
       const queue = new JobTable(tx, finish.queue);
-      const claimant = finish.next();
+      const claimant = finish.next(tx);
       await Promise.allSettled([
         queue.load(id).then(async (job) => job && prefetchParent(job)),
         claimant && prefetchClaim(queue, claimant, nextRank),
-        prefetchRetention(queue, state, retention, nextRank),
+        tx.isStarving || prefetchRetention(queue, state, retention, nextRank),
         metricsMinutes > 0 && tx.get(queue.keys.metrics(state)),
       ]);
     },
@@ -74,11 +76,11 @@ export function finishJob(finish: Finish): Operation<Finished> {
       const queue = new JobTable(tx, finish.queue);
       const hasExcess = await end(await queue.require(id, 'moveToFinished'), finish);
       if (metricsMinutes > 0) await countFinished(queue, state, metricsMinutes);
-      const claimant = finish.next();
+      const claimant = finish.next(tx);
       const next = claimant && (await claim(queue, claimant, false));
       const isIdle = claimant === null || (next?.[0] === null && next[2] + next[3] === 0);
       if (isIdle && (await isDrained(queue, claimant !== null))) queue.emit('drained');
-      return { next, finishedOn: tx.now, hasExcess };
+      return { next: claimant ? (next ?? 'undecided') : 'not-asked', finishedOn: tx.now, hasExcess };
     },
   };
 }
@@ -88,7 +90,7 @@ async function prefetchParent(child: Job): Promise<void> {
   if (parent !== null) await child.queue.tx.get(childKey(parent, 'unprocessed', child));
 }
 
-/** Resolves to true if more finished jobs are beyond the retention than this commit can remove. */
+/** Resolves to true if finished jobs may be beyond the retention that this commit has not removed. */
 async function end(job: Job, { state, token, changes, retention, attemptsMax }: Finish): Promise<boolean> {
   const { queue, id } = job;
   const subject = { command: 'moveToFinished', job: id };
@@ -109,7 +111,7 @@ async function end(job: Job, { state, token, changes, retention, attemptsMax }: 
     const finishedOn = queue.tx.now;
     const cleared = { claim: undefined, ...(state === 'failed' && { deferredFailure: undefined }) };
     queue.update(job, { ...changes, ...cleared, state, order: digits(finishedOn), finishedOn, attemptsMade });
-    hasExcess = await removeExcess(queue, state, retention);
+    hasExcess = queue.tx.isStarving || (await removeExcess(queue, state, retention));
   }
   const detail = state === 'completed' ? { returnvalue: [returnvalue] as const } : { failedReason };
   queue.emit(state, { jobId: id, ...detail, prev: 'active' });
@@ -120,8 +122,11 @@ async function end(job: Job, { state, token, changes, retention, attemptsMax }: 
 
 async function isDrained(queue: JobTable, hasClaimed: boolean): Promise<boolean> {
   if (hasClaimed && (await queue.meta()).fields['paused'] !== undefined) return false;
-  for (const state of ['waiting', 'active', 'prioritized'] as const)
-    if ((await queue.first(state, 1)).length > 0) return false;
+  const unfinished = ['waiting', 'active', 'prioritized'] as const;
+  // The commit does not check a count, whereas other workers change the first keys all the time.
+  for (const state of queue.tx.isStarving ? unfinished : [])
+    if ((await queue.tx.count(queue.keys.index(state))) > 0) return false;
+  for (const state of unfinished) if ((await queue.first(state, 1)).length > 0) return false;
   return true;
 }
 
@@ -130,20 +135,21 @@ export function delayJob(
   held: Held,
   time: { readonly from: number; readonly delay: number },
   { changes, countsAttempt, next }: { changes: Partial<Status>; countsAttempt: boolean; next: NextClaimant },
-): Operation<Next | null> {
-  const delaying = onHeld(held, 'moveToDelayed', async (job) => {
+): Operation<Following> {
+  const delaying = onHeld(held, 'moveToDelayed', async (job): Promise<Following> => {
     checkHeld(job, held.token, 'moveToDelayed');
     const attemptsMade = (job.status.attemptsMade ?? 0) + Number(countsAttempt);
     await moveToDelayed(job, time, { ...changes, attemptsMade, claim: undefined });
-    const claimant = next();
-    const claimed = claimant && (await claim(job.queue, claimant, false));
-    return claimed?.[0] ? claimed : null;
+    const claimant = next(job.queue.tx);
+    if (claimant === null) return 'not-asked';
+    const claimed = await claim(job.queue, claimant, false);
+    return claimed?.[0] === null ? [] : (claimed ?? 'undecided');
   });
   return {
     ...delaying,
     reads: 4,
     prefetch: async (tx, nextRank) => {
-      const claimant = next();
+      const claimant = next(tx);
       const claiming = claimant && prefetchClaim(new JobTable(tx, held.queue), claimant, nextRank);
       await Promise.allSettled([delaying.prefetch?.(tx, nextRank), claiming]);
     },
@@ -177,7 +183,7 @@ export function returnJob(held: Held): Operation<number> {
 /** Lets an active job wait for its children, or for the one with the key `child`. Resolves to false if there is none. */
 export function awaitChildren(held: Held, child: string | undefined): Operation<boolean> {
   const command = 'moveToWaitingChildren';
-  return onHeld(held, command, async (job) => {
+  const awaiting = onHeld(held, command, async (job) => {
     const { queue, id } = job;
     if (await hasChildren(job, 'failed')) throw new Refusal('failedChildren', { command, job: id });
     const isPending =
@@ -190,29 +196,6 @@ export function awaitChildren(held: Held, child: string | undefined): Operation<
     queue.emit('waiting-children', { jobId: id, prev: 'active' });
     return true;
   });
-}
-
-/** What a renewal does with a stored deadline that is later than its own. A program may have asked for a longer lock. */
-export type LaterDeadline = 'replace' | 'keep';
-
-/** Resolves to false if the worker has lost the job. */
-export function renewClaim(
-  { queue, id, token }: Held,
-  durationMs: number,
-  later: LaterDeadline,
-): Operation<boolean> {
-  return {
-    reads: 1,
-    prefetch: async (tx) => tx.get(queue.status(id)),
-    run: async (tx) => {
-      const job = await new JobTable(tx, queue).load(id);
-      if (job?.status.claim === undefined || job.status.claim.token !== token) return false;
-      const deadline = Math.max(
-        tx.now + numberOf(durationMs),
-        later === 'keep' ? job.status.claim.deadline : 0,
-      );
-      job.queue.update(job, { claim: { token, deadline } });
-      return true;
-    },
-  };
+  // A read of the counters would make the commit conflict with every add.
+  return { ...awaiting, prefetch: async (tx) => tx.get(held.queue.status(held.id)) };
 }

@@ -16,6 +16,7 @@ import { Draft, type Write } from './draft.ts';
 import type { RangeBounds } from './range-bounds.ts';
 import type { ReadCache } from './read-cache.ts';
 import { RevisionSnapshot, type Snapshot, TransactSnapshot } from './snapshots.ts';
+import type { Starvation } from './starvation.ts';
 
 const largeAttemptsMax = 100;
 
@@ -39,6 +40,7 @@ export type Batch = LaneMemory & {
   readonly queue: QueueKeys;
   readonly operations: readonly Operation<unknown>[];
   readonly callOptions: CallOptions;
+  readonly starvation: Starvation;
   readonly needsReceipt: boolean;
   readonly onlyDeletes: boolean;
   /** Called before each commit, so that the caller knows the one whose outcome is unknown. */
@@ -104,6 +106,7 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
     const committed = await batch.client.transact(
       async (tx) => {
         runs += 1;
+        if (runs > 1) batch.starvation.noteConflict();
         // A transaction gets a turn only by a conflict, and one operation is enough for that.
         const isProbe = runs === 1 && batch.contention.expectsConflict;
         const part = isProbe ? { ...batch, operations: batch.operations.slice(0, 1) } : batch;
@@ -141,13 +144,16 @@ function needsLargeCommit({ operations }: Batch): boolean {
 }
 
 async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean): Promise<Attempt> {
-  const { client, queue, operations, callOptions, onlyDeletes } = batch;
+  const { client, queue, callOptions, onlyDeletes } = batch;
+  const { count: operationCount, isStarving } = batch.starvation.beginAttempt(batch.operations.length);
+  const operations = batch.operations.slice(0, operationCount);
   // The count must not be older than the keys that it is used with, or a retention would remove too many jobs.
   const count = async (prefix: string): Promise<number> => {
     await (snapshot.pin?.(prefix) ?? meta);
     return client.count({ prefix }, callOptions);
   };
-  const draft = new Draft({ snapshot, count, receiptIn: batch.needsReceipt ? queue : null, onlyDeletes });
+  const receiptIn = batch.needsReceipt ? queue : null;
+  const draft = new Draft({ snapshot, count, receiptIn, onlyDeletes, isStarving });
   // Every commit checks `meta`, so a write to that key fences a commit whose outcome is unknown.
   const meta = draft.get(queue.meta);
   const ranks = new Map<string, number>();
@@ -191,6 +197,7 @@ async function commitLarge(batch: Batch): Promise<Attempt> {
       async (tx) => {
         const counters = await tx.get(queue.counters);
         const attempt = await tryLarge(batch);
+        if (attempt === null) batch.starvation.noteConflict();
         if (attempt === null && counters !== null && !batch.onlyDeletes)
           tx.put(queue.counters, counters.value);
         return attempt;

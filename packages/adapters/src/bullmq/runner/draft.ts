@@ -38,6 +38,7 @@ export type DraftOptions = {
   readonly receiptIn: QueueKeys | null;
   /** The store is full, so the commit must have no put. */
   readonly onlyDeletes: boolean;
+  readonly isStarving: boolean;
 };
 
 /** The writes of one attempt to commit a batch. The latest can be taken back, so that an operation fails alone. */
@@ -73,6 +74,10 @@ export class Draft implements QueueTransaction {
 
   get isSmall(): boolean {
     return this.#bytes - this.#bytesBeforeOperation < smallOperationBytes;
+  }
+
+  get isStarving(): boolean {
+    return this.#options.isStarving;
   }
 
   get bytes(): number {

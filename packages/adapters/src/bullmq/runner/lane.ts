@@ -5,6 +5,7 @@ import type { Operation } from '../store/queue-transaction.ts';
 import { type Attempt, type Batch, commitBatch, type LaneMemory } from './commit.ts';
 import { isPassing, pauseAfter, type ProducerTimeouts, throughOutages, withinTime } from './outages.ts';
 import { hasCommitted } from './receipts.ts';
+import { type Conflicts, Starvation } from './starvation.ts';
 
 /** A batch takes no more operations than could fit, and leaves room for reads that they do not expect. */
 const batchOperationsMax = 63;
@@ -27,11 +28,13 @@ export type Call<Result> = {
   readonly result: Promise<Result>;
   /** Keeps the operation out of later attempts, and rejects `result` with the reason. */
   withdraw(reason: Error): void;
+  readonly conflicts: Readonly<Conflicts>;
 };
 
 type Pending = PromiseWithResolvers<unknown> & {
   readonly operation: Operation<unknown>;
   readonly number: number;
+  readonly conflicts: Conflicts;
   withdrawal: Error | null;
   /** The store has refused a batch with this operation, so it gets a commit of its own. */
   isAlone: boolean;
@@ -58,13 +61,14 @@ export class Lane {
       throw new QuorateError('client-overloaded', message);
     }
     const flags = { number: this.#submitted++, withdrawal: null, isAlone: false, onlyDeletes: false };
-    const call: Pending = { ...Promise.withResolvers(), operation, ...flags };
+    const conflicts = { count: 0, lostMs: 0, hasLostStarving: false };
+    const call: Pending = { ...Promise.withResolvers(), operation, conflicts, ...flags };
     if (this.#pending.push(call) === 1) void this.#drain();
     const withdraw = (reason: Error): void => {
       call.withdrawal = reason;
       if (this.#running?.calls.every(({ withdrawal }) => withdrawal !== null)) this.#running.ending.abort();
     };
-    return { result: call.promise as Promise<Result>, withdraw };
+    return { result: call.promise as Promise<Result>, withdraw, conflicts };
   }
 
   /** Resolves when all calls so far have ended. */
@@ -120,6 +124,7 @@ export class Lane {
       queue,
       ...memory,
       operations: calls.map(({ operation }) => operation),
+      starvation: new Starvation(calls.map(({ conflicts }) => conflicts)),
       needsReceipt: timeouts === null,
       onlyDeletes: calls[0]?.onlyDeletes === true,
       onAttempt: (attempt) => (last = attempt),

@@ -11,6 +11,8 @@ export type QueueTransaction = {
   readonly hasRoom: boolean;
   /** False once this operation has written so many bytes that optional work could make it too large for any commit. */
   readonly isSmall: boolean;
+  /** True if the commit keeps losing to other processes. Optional work that reads shared keys must then be left out. */
+  readonly isStarving: boolean;
   /** The commit fails and the operation runs again if another writer changes the key. */
   get(key: string): Promise<string | null>;
   /** Like `get`, but a large commit does not check the key, so the caller must guard it by another. */

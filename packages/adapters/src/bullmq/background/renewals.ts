@@ -1,0 +1,205 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Conflicts } from '../runner/starvation.ts';
+import type { Renewal } from './renew-claims.ts';
+
+/** A program that fetches jobs by hand may never end some of them, so the oldest claims are forgotten. */
+const claimsMax = 100_000;
+/** A renewal that has waited through an outage is repeated, but a store that is always slow must not hold a worker for ever. */
+const lateRenewalsMax = 3;
+/** An end that has conflicted for so many times `lockDuration` may never commit, so its job is left to stall. */
+const conflictingLocksMax = 10;
+
+/** Renews claims, and resolves to whether each is still held. */
+export type Renewer = { renew(renewals: readonly Renewal[]): Promise<boolean[]> };
+
+export type RenewalSettings = {
+  readonly lockDuration?: number | undefined;
+  readonly skipLockRenewal?: boolean | undefined;
+};
+
+type Claim = {
+  readonly id: string;
+  readonly token: string;
+  /** Counts the worker's claims. */
+  readonly number: number;
+  /** When the claim or its last renewal was requested, by `performance.now()`, and for how long. */
+  sinceMs: number;
+  durationMs: number;
+  /** The conflicts of the operation that ends the claim. Null before that operation, and after it has failed. */
+  end: Readonly<Conflicts> | null;
+};
+
+/**
+ * Keeps the claims of one worker. BullMQ renews a claim only while its processor runs, so this class renews:
+ *
+ * - a job whose end has not committed yet;
+ * - the jobs that BullMQ has not started, while it waits for further claims;
+ * - all jobs while one call holds BullMQ up for long, and once after any late call.
+ *
+ * It renews nothing else, because a job that the program has abandoned must stall.
+ */
+export class Renewals {
+  readonly #renewer: Renewer;
+  readonly #settings: RenewalSettings;
+  readonly #closed: AbortSignal;
+  readonly #claims = new Map<string, Claim>();
+  #claimCount = 0;
+  /** BullMQ starts jobs in the order of their claims, and has started those up to this number. */
+  #started = 0;
+  /** The calls that hold BullMQ up, oldest first. */
+  readonly #holdUps = new Set<{ readonly sinceMs: number }>();
+  #followsLateCall = false;
+  #isWatching = false;
+  #isRenewing = false;
+
+  /** `closed` ends the renewals that nobody has asked for. */
+  constructor(renewer: Renewer, settings: RenewalSettings, closed: AbortSignal) {
+    this.#renewer = renewer;
+    this.#settings = settings;
+    this.#closed = closed;
+  }
+
+  get lockDuration(): number {
+    return this.#settings.lockDuration ?? 30_000;
+  }
+
+  /**
+   * Takes on a claim that was requested at `sinceMs`. If its answer has waited through an outage, its deadline is old, so with
+   * `mayWait` this renews it first. Resolves to false if the job has been lost meanwhile.
+   */
+  async add(id: string, token: string, sinceMs: number, mayWait: boolean): Promise<boolean> {
+    const durationMs = this.lockDuration;
+    this.#claims.delete(id);
+    this.#claims.set(id, { id, token, number: ++this.#claimCount, sinceMs, durationMs, end: null });
+    if (this.#claims.size > claimsMax) this.#claims.delete(this.#claims.keys().next().value as string);
+    if (!this.#isWatching && !this.#settings.skipLockRenewal) void this.#watch();
+    if (!mayWait || !isLate(sinceMs, durationMs)) return true;
+    return (await this.#renew([{ id, token, durationMs, keepsLater: false }]))[0] === true;
+  }
+
+  /** When a claim finds no job, BullMQ starts all jobs that it has. */
+  noteEmptyClaim(): void {
+    this.#started = this.#claimCount;
+  }
+
+  /** BullMQ's next renewal after an outage could come later than the check for stalled jobs, so a late call is followed by renewals. */
+  noteCall(startMs: number): void {
+    if (!this.#isWatching || !isLate(startMs, this.lockDuration)) return;
+    this.#followsLateCall = true;
+    void this.#renewDue();
+  }
+
+  /** For a call during which BullMQ starts no job, or renews none. */
+  async holdUp<Result>(call: Promise<Result>): Promise<Result> {
+    const holdUp = { sinceMs: performance.now() };
+    this.#holdUps.add(holdUp);
+    try {
+      return await call;
+    } finally {
+      this.#holdUps.delete(holdUp);
+    }
+  }
+
+  /** The renewals that BullMQ or the program asks for. Resolves to the ids of the jobs that have been lost. */
+  async extend(renewals: readonly Renewal[]): Promise<string[]> {
+    const claims = renewals.map(({ id, token }) => this.#noteStarted(id, token));
+    const held = await this.holdUp(this.#renew(renewals));
+    // A job's own end can overtake its renewal, and that is no loss.
+    return renewals.filter((_, index) => !held[index] && !claims[index]?.end).map(({ id }) => id);
+  }
+
+  /** Keeps a claim until the operation that ends it has committed. That operation resolves to false if the job stays active. */
+  async end<Result>(
+    { id, token }: Pick<Claim, 'id' | 'token'>,
+    result: Promise<Result>,
+    conflicts: Readonly<Conflicts>,
+  ): Promise<Result> {
+    // BullMQ's token 0 stands for any claim.
+    const claim = this.#noteStarted(id, token === '0' ? this.#claims.get(id)?.token : token);
+    if (claim === undefined) return result;
+    claim.end = conflicts;
+    let hasEnded = false;
+    try {
+      hasEnded = (await result) !== false;
+      return await result;
+    } finally {
+      if (hasEnded) this.#forget(claim);
+      else claim.end = null;
+    }
+  }
+
+  #find(id: string, token: string | undefined): Claim | undefined {
+    const claim = this.#claims.get(id);
+    return claim?.token === token ? claim : undefined;
+  }
+
+  #noteStarted(id: string, token: string | undefined): Claim | undefined {
+    const claim = this.#find(id, token);
+    this.#started = Math.max(this.#started, claim?.number ?? 0);
+    return claim;
+  }
+
+  #forget(claim: Claim | undefined): void {
+    if (claim !== undefined && this.#claims.get(claim.id) === claim) this.#claims.delete(claim.id);
+  }
+
+  async #watch(): Promise<void> {
+    this.#isWatching = true;
+    while (this.#claims.size > 0 && !this.#closed.aborted) {
+      await sleep(Math.min(Math.max(this.lockDuration / 8, 100), 5_000), undefined, { ref: false });
+      await this.#renewDue();
+    }
+    this.#isWatching = false;
+  }
+
+  /** Runs one round at a time, so that renewals do not pile up in a slow store. */
+  async #renewDue(): Promise<void> {
+    if (this.#isRenewing) return;
+    this.#isRenewing = true;
+    do {
+      const due = this.#closed.aborted ? [] : this.#due();
+      this.#followsLateCall = false;
+      // The worker's next call meets a lost job or a lasting error again, and reports it.
+      await Promise.allSettled([this.#renew(due)]);
+    } while (this.#followsLateCall);
+    this.#isRenewing = false;
+  }
+
+  #due(): Renewal[] {
+    const { lockDuration } = this;
+    const [holdUp] = this.#holdUps;
+    const heldUpMs = holdUp === undefined ? 0 : performance.now() - holdUp.sinceMs;
+    const wantsAll = this.#followsLateCall || heldUpMs > lockDuration / 8;
+    const limitMs = conflictingLocksMax * lockDuration;
+    const isWanted = ({ number, end }: Claim): boolean =>
+      end === null ? wantsAll || (holdUp !== undefined && number > this.#started) : end.lostMs < limitMs;
+    const due = [...this.#claims.values()].filter(
+      (claim) => isWanted(claim) && isLate(claim.sinceMs, claim.durationMs),
+    );
+    return due.map(({ id, token, end }) => {
+      // A renewal makes the end's attempt conflict, so leave time for two attempts until the next renewal.
+      const attemptsMs = end?.count ? Math.min((4 * end.lostMs) / end.count, limitMs) : 0;
+      return { id, token, durationMs: Math.max(lockDuration, Math.ceil(attemptsMs)), keepsLater: true };
+    });
+  }
+
+  async #renew(renewals: readonly Renewal[], attempt = 1): Promise<boolean[]> {
+    if (renewals.length === 0) return [];
+    const sinceMs = performance.now();
+    const claims = renewals.map(({ id, token, durationMs }) => {
+      const claim = this.#find(id, token);
+      return claim && Object.assign(claim, { sinceMs, durationMs });
+    });
+    const held = await this.#renewer.renew(renewals);
+    for (const [index, claim] of claims.entries()) if (!held[index]) this.#forget(claim);
+    const late = renewals.filter(({ durationMs }, index) => held[index] && isLate(sinceMs, durationMs));
+    // If only the repeated renewal fails, the job's own end has usually come in between.
+    if (attempt < lateRenewalsMax) await this.#renew(late, attempt + 1);
+    return held;
+  }
+}
+
+/** Whether half of a claim's time has passed since `sinceMs`. With a short claim, BullMQ renews soon enough. */
+function isLate(sinceMs: number, durationMs: number): boolean {
+  return performance.now() - sinceMs > Math.max(durationMs / 2, 1_000);
+}
