@@ -17,6 +17,7 @@ import type { RangeBounds } from './range-bounds.ts';
 import type { ReadCache } from './read-cache.ts';
 import { RevisionSnapshot, type Snapshot, TransactSnapshot } from './snapshots.ts';
 import type { Starvation } from './starvation.ts';
+import { askForTurn, transactInTurn } from './turns.ts';
 
 const largeAttemptsMax = 100;
 
@@ -103,7 +104,8 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
   if (needsLargeCommit(batch)) return commitLarge(batch);
   let [runs, writes] = [0, [] as readonly Write[]];
   try {
-    const committed = await batch.client.transact(
+    const committed = await transactInTurn(
+      batch,
       async (tx) => {
         runs += 1;
         if (runs > 1) batch.starvation.noteConflict();
@@ -122,7 +124,7 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
         }
         return attempt;
       },
-      { ...batch.callOptions, label: 'bullmq' },
+      () => writes,
     );
     if (runs > 1 || writes.length === 0) forget(batch, runs > 1 ? 'conflict' : 'unchecked');
     else {
@@ -185,32 +187,36 @@ async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean)
 /**
  * Commits one operation that is beyond the limits of `transact`, with nested transactions.
  *
- * Such a commit takes no turns, so busy producers could make it fail for ever. Therefore it is sent from inside
- * `transact`. After a conflict, that transaction rewrites the queue's counters. If a producer has changed them, this
- * conflicts too, and the next run has the turn.
+ * Such a commit takes no turns, so busy processes could make it fail for ever. Therefore it is sent from inside
+ * `transact`. After a conflict, that transaction asks for a turn, in which the next run sends the commit.
  */
 async function commitLarge(batch: Batch): Promise<Attempt> {
-  const { client, queue, callOptions } = batch;
+  const { queue } = batch;
+  let writes: readonly Write[] = [];
   forget(batch, 'unchecked');
   for (let attempts = 0; attempts < largeAttemptsMax; attempts += 1) {
-    const committed = await client.transact(
+    const committed = await transactInTurn(
+      batch,
       async (tx) => {
-        const counters = await tx.get(queue.counters);
-        const attempt = await tryLarge(batch);
-        if (attempt === null) batch.starvation.noteConflict();
-        if (attempt === null && counters !== null && !batch.onlyDeletes)
-          tx.put(queue.counters, counters.value);
-        return attempt;
+        // This fixes the transaction's snapshot before that of the commit.
+        await tx.get(queue.meta);
+        const { attempt, isCommitted } = await tryLarge(batch);
+        if (isCommitted) return attempt;
+        batch.starvation.noteConflict();
+        if (attempt === null || batch.onlyDeletes) return null;
+        writes = attempt.draft.writes();
+        await askForTurn(tx, batch, writes, attempt.revision);
+        return null;
       },
-      { ...callOptions, label: 'bullmq' },
+      () => writes,
     );
     if (committed !== null) return committed;
   }
   throw new QuorateError('conflict', `others changed the queue ${queue.name} during every attempt`);
 }
 
-/** Resolves to null after a conflict. */
-async function tryLarge(batch: Batch): Promise<Attempt | null> {
+/** `attempt` is null if a compaction has removed the snapshot. */
+async function tryLarge(batch: Batch): Promise<{ attempt: Attempt | null; isCommitted: boolean }> {
   const { client, queue, callOptions } = batch;
   const { revision } = await client.rangePage({ key: queue.meta }, { countOnly: true, ...callOptions });
   const snapshot = new RevisionSnapshot(client, revision, callOptions);
@@ -218,7 +224,7 @@ async function tryLarge(batch: Batch): Promise<Attempt | null> {
     if (error instanceof QuorateError && error.code === 'compacted') return null;
     throw error;
   });
-  if (attempt === null || attempt.draft.isEmpty) return attempt;
+  if (attempt === null || attempt.draft.isEmpty) return { attempt, isCommitted: attempt !== null };
   const { draft } = attempt;
   const hint = 'Give the jobs less data, or split the flow. About 1,000 small jobs fit.';
   if (draft.bytes > commitMaxBytes) {
@@ -233,7 +239,7 @@ async function tryLarge(batch: Batch): Promise<Attempt | null> {
     key: queue.meta,
     ...callOptions,
   });
-  return committed === null ? null : attempt;
+  return { attempt, isCommitted: committed !== null };
 }
 
 function toOperation({ key, value, ttlSeconds }: Write): StoreOperation {

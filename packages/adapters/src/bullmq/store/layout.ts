@@ -222,6 +222,11 @@ export function nameIn(key: string): string {
   );
 }
 
+/** The queue to which a key belongs. */
+export function queueOf(key: string): QueueKeys {
+  return new QueueKeys(nameIn(key.slice(0, key.indexOf('/'))));
+}
+
 /** The number with which the order of an index entry begins, such as a due time. */
 export function numberIn(key: string): number {
   const end = key.lastIndexOf('/');
