@@ -287,14 +287,13 @@ test('npm installs beside any version of a peer, and an adapter refuses one that
         .then((entry) => new (Object.values(entry)[0])({ client }))
         .catch(({ message }) => console.log(message));
     }
-    await import(process.argv[2] + '/bullmq')
-      .then(({ quorateBackend }) => quorateBackend({ client }))
-      .catch(({ message }) => console.log(message));
+    process.on('warning', ({ message }) => console.log(message));
+    (await import(process.argv[2] + '/bullmq')).quorateBackend({ client });
     await client.close();`;
   await writeFile(join(project, 'uses.mjs'), uses);
   for (const name of ['quorate', '@quorate/adapters']) {
     const { stdout } = await run(project, process.execPath, ['uses.mjs', name]);
-    assert.match(stdout, /needs bullmq 6\.0\.0 or newer, but 5\.58\.0 is installed/);
+    assert.match(stdout, /is made for bullmq 6, but 5\.58\.0 is installed/);
     assert.match(stdout, /needs express-rate-limit 6\.0\.0 or newer, but 5\.5\.1 is installed/);
     assert.match(stdout, /needs node-cron 4\.4\.1 or newer, but 4\.0\.0-beta\.1 is installed/);
     assert.match(stdout, /needs socket\.io-adapter 2\.5\.4 or newer/);

@@ -4,7 +4,7 @@ import { QuorateBackend } from './bullmq/backend.ts';
 import { Queues } from './bullmq/queues.ts';
 import { adapterNames, type AdapterOptions, adapterSpellings } from './key-space.ts';
 import { positiveNumber } from './numeric-option.ts';
-import { checkPeerVersion } from './peer-version.ts';
+import { warnOfPeerMajor } from './peer-version.ts';
 
 export type QuorateBackendOptions = AdapterOptions & {
   /**
@@ -35,7 +35,7 @@ const backendOptions = new OptionNames<QuorateBackendOptions>(
  */
 export function quorateBackend(options: QuorateBackendOptions): QuorateBackendFactory {
   backendOptions.check('quorateBackend', options, arguments[1]);
-  checkPeerVersion('quorateBackend', 'bullmq', '6.0.0');
+  warnOfPeerMajor('quorateBackend', 'bullmq', 6);
   if (typeof options?.client?.transact !== 'function') {
     throw new TypeError(
       'the option `client` is missing: write quorateBackend({ client }), with a QuorateClient or member.client',

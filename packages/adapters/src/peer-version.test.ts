@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { checkPeerVersion } from './peer-version.ts';
+import { checkPeerVersion, warnOfPeerMajor } from './peer-version.ts';
 
 const projects = mkdtempSync(join(tmpdir(), 'quorate-peers-'));
 after(() => rmSync(projects, { recursive: true }));
@@ -44,4 +44,16 @@ test('an old copy does no harm if a caller has a newer one', () => {
   const [old, recent] = [projectWith('3.0.0'), projectWith('4.6.0')];
   assert.doesNotThrow(() => old(() => recent(check)));
   assert.doesNotThrow(() => recent(() => old(check)));
+});
+
+test('another major version of a peer gives a warning, and is not refused', (context) => {
+  const warn = context.mock.method(process, 'emitWarning', () => undefined);
+  for (const version of ['5.58.0', '6.0.0', '6.12.1', '7.0.0-beta.1', '60.0.0', null])
+    projectWith(version)(() => warnOfPeerMajor('SomeAdapter', 'some-peer', 6));
+  assert.deepEqual(
+    warn.mock.calls.map(
+      ({ arguments: [message] }) => /some-peer 6, but (\S+) is installed/.exec(String(message))?.[1],
+    ),
+    ['5.58.0', '7.0.0-beta.1', '60.0.0'],
+  );
 });

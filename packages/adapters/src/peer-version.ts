@@ -6,16 +6,31 @@ import util from 'node:util';
 /**
  * Throws if the program has only releases of the package `peer` that are older than `oldest`. The manifest allows every
  * release, so that a project which does not use the adapter can install Quorate.
- *
- * An adapter does not import such a peer, and a project may have several copies of it. So the copies count that the
- * files on the call stack would import. None may be found, as in a bundle or with another framework of the same interface.
  */
 export function checkPeerVersion(adapter: string, peer: string, oldest: string): void {
-  const found = [...callingFolders()].flatMap((folder) => installedVersion(peer, folder) ?? []);
+  const found = versionsOf(peer);
   if (found.length === 0 || found.some((version) => !isOlder(version, oldest))) return;
   throw new Error(
     `${adapter} needs ${peer} ${oldest} or newer, but ${found[0]} is installed: upgrade ${peer}`,
   );
+}
+
+/** Warns if the program has the package `peer` only in other major versions than `major`. */
+export function warnOfPeerMajor(adapter: string, peer: string, major: number): void {
+  const found = versionsOf(peer);
+  if (found.length === 0 || found.some((version) => Number.parseInt(version, 10) === major)) return;
+  process.emitWarning(
+    `${adapter} is made for ${peer} ${major}, but ${found[0]} is installed, which may ignore it or work wrongly: install ${peer}@${major}`,
+    'QuorateWarning',
+  );
+}
+
+/**
+ * An adapter does not import its peer, and a project may have several copies of it. So the copies count that the files on
+ * the call stack would import. None may be found, as in a bundle or with another framework of the same interface.
+ */
+function versionsOf(peer: string): string[] {
+  return [...callingFolders()].flatMap((folder) => installedVersion(peer, folder) ?? []);
 }
 
 function callingFolders(): ReadonlySet<string> {
