@@ -1,4 +1,5 @@
 import type { QuorateClient } from '@quorate/client';
+import { Breathers } from './background/breathers.ts';
 import { trimEvents } from './background/events.ts';
 import { applyRetention, type Retention } from './operations/retention.ts';
 import type { LaneMemory } from './runner/commit.ts';
@@ -25,6 +26,7 @@ const rememberedLanesMax = 64;
 /** What the backends of one factory share: a lane for each busy queue and role, and the cleanups that follow commits. */
 export class Queues {
   readonly client: QuorateClient;
+  readonly breathers: Breathers = new Breathers();
   readonly #timeouts: ProducerTimeouts;
   readonly #lanes = new Map<string, Lane>();
   readonly #memories = new RecentMap<LaneMemory>(rememberedLanesMax);

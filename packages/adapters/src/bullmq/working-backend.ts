@@ -82,6 +82,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     // As with Redis, a worker appears in `getWorkers` before it takes its first job.
     await (this.#started ??= briefly(this.waitUntilReady()));
     const claiming = async (): Promise<Next> => {
+      if (this.queues.breathers.areWanted) await this.queues.breathers.take();
       for (let step = 1; ; step += 1) {
         const next = await this.#claimStep(this.#claimant(token, name), step >= promotionStepsMax, signal);
         if (next !== null || signal.aborted) return next ?? [null, 0, 0, 0];
@@ -173,6 +174,7 @@ export abstract class WorkingBackend extends ReadingBackend {
       {
         read: async (query) => queues.readInBackground(queue, query),
         submit: async (operation) => queues.submit(queue, 'producer', operation).result,
+        breathers: queues.breathers,
       },
       { stalledInterval, maxStalledCount },
     );
@@ -288,7 +290,9 @@ export abstract class WorkingBackend extends ReadingBackend {
 
   #nextClaimant(token: string, fetchesNext: boolean | undefined): NextClaimant {
     const { signal } = this.#blocking;
-    return (tx) => (fetchesNext && !signal.aborted && !tx.isStarving ? this.#claimant(token) : null);
+    const { breathers } = this.queues;
+    return (tx) =>
+      fetchesNext && !signal.aborted && !tx.isStarving && !breathers.areWanted ? this.#claimant(token) : null;
   }
 }
 

@@ -3,6 +3,7 @@ import { isPassing, pause, pauseAfter } from '../runner/outages.ts';
 import { nameIn, type Status } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 import type { Operation } from '../store/queue-transaction.ts';
+import type { Breathers } from './breathers.ts';
 
 /** After an outage, living workers get this long to reconnect and renew their claims. */
 const graceMaxMs = 5_000;
@@ -10,11 +11,14 @@ const graceMinMs = 1_000;
 const probeIntervalMs = 100;
 /** A request that takes longer counts as an outage, because renewals may have waited as long. */
 const answerMaxMs = 1_000;
+/** A probe counts for no more of the grace period, because the store may have answered only at its end. */
+const probeCreditMaxMs = 250;
 
 /** Neither function waits through an outage without a limit, because a look from before an outage must not count after it. */
 export type StalledCheckAccess = {
   read<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result>;
   submit<Result>(operation: Operation<Result>): Promise<Result>;
+  readonly breathers: Breathers;
 };
 
 export type StalledCheckOptions = {
@@ -24,7 +28,8 @@ export type StalledCheckOptions = {
 
 /**
  * Takes jobs away from workers that have stopped renewing their claims. That needs two looks: the first finds an overdue
- * claim, and the second finds it unchanged after the store has answered throughout a grace period.
+ * claim, and the second finds it unchanged after quick answers of the store have added up to a grace period. A slow answer
+ * adds nothing, because a blocked process cannot know whether the store was blocked too. After a failed request, the check starts again.
  */
 export class StalledCheck {
   readonly #access: StalledCheckAccess;
@@ -41,10 +46,32 @@ export class StalledCheck {
 
   /** Resolves to the ids of the jobs that it has put back. Waits through outages until the signal is aborted. */
   async run(signal: AbortSignal): Promise<string[]> {
+    const ending = new AbortController();
+    const watching = this.#watchEventLoop(ending.signal);
+    try {
+      return await this.#lookThroughOutages(signal);
+    } finally {
+      ending.abort();
+      await watching;
+    }
+  }
+
+  /** Asks for breathers if requests are slow and the process itself blocks. They would not help against a slow store. */
+  async #watchEventLoop(signal: AbortSignal): Promise<void> {
+    const startMs = performance.now();
+    while (!signal.aborted) {
+      const pauseMs = performance.now();
+      await pause(probeIntervalMs, signal);
+      const wasBlocked = performance.now() - pauseMs > probeIntervalMs + probeCreditMaxMs;
+      if (wasBlocked && this.#outageMs > startMs) this.#access.breathers.begin(this);
+    }
+    this.#access.breathers.end(this);
+  }
+
+  async #lookThroughOutages(signal: AbortSignal): Promise<string[]> {
     while (!signal.aborted) {
       try {
-        const taken = await this.#lookTwice(signal);
-        if (taken !== null) return taken;
+        return await this.#lookTwice(signal);
       } catch (error) {
         this.#outageMs = performance.now();
         await pauseAfter(error, signal);
@@ -54,30 +81,35 @@ export class StalledCheck {
     return [];
   }
 
-  /** Resolves to null if an outage has come between the looks. */
-  async #lookTwice(signal: AbortSignal): Promise<string[] | null> {
+  async #lookTwice(signal: AbortSignal): Promise<string[]> {
     const { stalledInterval, maxStalledCount } = this.#options;
     const { keys, suspects } = await this.#timed(
       this.#access.read(async (reader) => ({ keys: reader.keys, suspects: await activeJobs(reader) })),
     );
     const mayFollowOutage = !this.#hasLooked;
     this.#hasLooked = true;
-    if (suspects.every(({ deadline }) => deadline >= Date.now())) return [];
+    if (!suspects.some(isOverdue)) return [];
     await this.#timed(this.#access.submit(proveWritable(keys)));
-    const startMs = performance.now();
     // A worker that checks more often than the grace period lasts cannot miss an outage, so it need not wait as long.
     const usualMs = Math.min(Math.max(stalledInterval, graceMinMs), graceMaxMs);
-    const graceMs = mayFollowOutage || startMs - this.#outageMs < graceMaxMs ? graceMaxMs : usualMs;
-    while (performance.now() - startMs < graceMs) {
-      await this.#timed(
+    const isAfterOutage = mayFollowOutage || performance.now() - this.#outageMs < graceMaxMs;
+    for (let seenMs = 0, graceMs = isAfterOutage ? graceMaxMs : usualMs; seenMs < graceMs; ) {
+      // Each probe reads one overdue job, so that a check without quick answers still ends when others have recovered the jobs.
+      const probed = suspects.find(isOverdue);
+      if (probed === undefined) return [];
+      const probeMs = performance.now();
+      const version = await this.#timed(
         pause(probeIntervalMs, signal).then(async () =>
-          this.#access.read(async (reader) => reader.revision()),
+          this.#access.read(async (reader) => reader.text(keys.status(probed.id))),
         ),
       );
-      if (signal.aborted || this.#outageMs > startMs) return null;
+      if (signal.aborted) return [];
+      if (version !== probed.version) suspects.splice(suspects.indexOf(probed), 1);
+      if (this.#outageMs > probeMs) graceMs = graceMaxMs;
+      else seenMs += Math.min(performance.now() - probeMs, probeCreditMaxMs);
     }
     // The other claims of a dead worker have usually run out meanwhile, and were unchanged for as long.
-    const overdue = suspects.filter(({ deadline }) => deadline < Date.now());
+    const overdue = suspects.filter(isOverdue);
     const outcomes = await Promise.allSettled(
       overdue.map(async (suspect) => this.#access.submit(takeStalled(keys, suspect, maxStalledCount))),
     );
@@ -96,6 +128,10 @@ export class StalledCheck {
     if (performance.now() - startMs > answerMaxMs) this.#outageMs = performance.now();
     return result;
   }
+}
+
+function isOverdue({ deadline }: Suspect): boolean {
+  return deadline < Date.now();
 }
 
 /** The active jobs, newest first, so that the oldest ends up at the front of the queue. */
