@@ -58,11 +58,20 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   forQueue(name: string, prefix = this.settings.prefix ?? 'bull'): QuorateBackend {
-    return new QuorateBackend(this.queues, name, { ...this.settings, prefix }, 'producer');
+    const backend = new QuorateBackend(this.queues, name, { ...this.settings, prefix }, 'producer');
+    backend.ownerEnded = this.ownerEnded;
+    return backend;
   }
 
   override async waitUntilReady(): Promise<void> {
-    await Promise.all([this.#readsEvents && this.#fixEventsStart(), super.waitUntilReady()]);
+    const caller = this.#readsEvents ? new Error() : null;
+    try {
+      await Promise.all([this.#readsEvents && this.#fixEventsStart(), super.waitUntilReady()]);
+    } catch (error) {
+      // `waitUntilFinished` makes this call where a rejection would end the process, whereas a program's own call must reject.
+      // Only the stack tells them apart. `QueueEvents` emits the same error.
+      if (caller?.stack?.includes('waitUntilFinished') !== true) throw error;
+    }
   }
 
   /** BullMQ calls this to end a read of events. Other calls use the program's client, which stays open. */

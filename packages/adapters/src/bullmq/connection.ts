@@ -36,6 +36,8 @@ export abstract class Connection extends EventEmitter {
   protected readonly queues: Queues;
   protected readonly queue: QueueKeys;
   protected readonly settings: QueueSettings;
+  /** Ends the waits of `isFinished`. BullMQ never closes the backends of a flow's jobs, so they get the signal of their producer. */
+  protected ownerEnded: AbortSignal;
   readonly #name: string;
   readonly #role: Role;
   readonly #ending = new AbortController();
@@ -49,6 +51,7 @@ export abstract class Connection extends EventEmitter {
     this.settings = settings;
     this.#name = name;
     this.#role = role;
+    this.ownerEnded = this.ended;
     this.qualifiedName = `${settings.prefix ?? 'bull'}:${name}`;
     this.queue = new QueueKeys(this.qualifiedName);
     // Each of a worker's jobs can wait on this signal.
@@ -97,6 +100,7 @@ export abstract class Connection extends EventEmitter {
       else if (!force) await briefly(calls);
       this.#ending.abort(connectionClosed());
       for (const giveUp of this.#calls.values()) giveUp();
+      this.queues.finishChecks.dropClosed();
       const unregistered = this.#registration?.then(async (registration) => registration?.close());
       await briefly(Promise.all([unregistered, this.queues.cleanedUp(this.queue)]));
       this.emit('close');

@@ -1,6 +1,7 @@
 import type { QuorateClient } from '@quorate/client';
 import { Breathers } from './background/breathers.ts';
 import { trimEvents } from './background/events.ts';
+import { FinishChecks } from './background/finish-checks.ts';
 import { applyRetention, type Retention } from './operations/retention.ts';
 import type { LaneMemory } from './runner/commit.ts';
 import { Contention } from './runner/contention.ts';
@@ -27,6 +28,7 @@ const rememberedLanesMax = 64;
 export class Queues {
   readonly client: QuorateClient;
   readonly breathers: Breathers = new Breathers();
+  readonly finishChecks: FinishChecks = new FinishChecks(this);
   readonly #timeouts: ProducerTimeouts;
   readonly #lanes = new Map<string, Lane>();
   readonly #memories = new RecentMap<LaneMemory>(rememberedLanesMax);

@@ -10,6 +10,7 @@ import {
   nameIn,
   numberIn,
   type Scheduler,
+  type Status,
 } from './store/layout.ts';
 
 type Answer<Method extends 'getDependencies' | 'paginate' | 'getMetrics'> = ReturnType<IQueueBackend[Method]>;
@@ -26,13 +27,19 @@ export abstract class ReadingBackend extends Connection {
     return (await this.getState(id)) === state;
   }
 
+  /**
+   * `waitUntilFinished` asks for the outcome where a rejection would end the process. So that call waits through outages,
+   * and gives any other error as an answer with which the wait rejects.
+   */
   async isFinished(id: string, withOutcome = false): Promise<number | [number, string]> {
-    const status = await this.read(async (reader) => reader.status(id));
-    let answer: [number, string] = [0, ''];
-    if (status === null) answer = [-1, `Missing key for job ${this.toKey(id)}. isFinished`];
-    else if (status.state === 'completed') answer = [1, JSON.stringify(status.returnvalue)];
-    else if (status.state === 'failed') answer = [2, status.failedReason ?? ''];
-    return withOutcome ? answer : answer[0];
+    if (!withOutcome) return this.#outcomeOf(id, await this.read(async (reader) => reader.status(id)))[0];
+    const { queues, queue, role, ownerEnded: closed } = this;
+    try {
+      const earlier = queues.settled(queue, role);
+      return this.#outcomeOf(id, await queues.finishChecks.status({ queue, id, earlier, closed }));
+    } catch (error) {
+      return [-1, (error as Error).message];
+    }
   }
 
   async isMaxed(): Promise<boolean> {
@@ -179,6 +186,12 @@ export abstract class ReadingBackend extends Connection {
 
   async getJobSchedulersCount(): Promise<number> {
     return this.read(async (reader) => reader.count({ prefix: this.queue.schedule() }));
+  }
+
+  #outcomeOf(id: string, status: Status | null): [number, string] {
+    if (status === null) return [-1, `Missing key for job ${this.toKey(id)}. isFinished`];
+    if (status.state === 'completed') return [1, JSON.stringify(status.returnvalue)];
+    return status.state === 'failed' ? [2, status.failedReason ?? ''] : [0, ''];
   }
 
   async #scheduler(id: string): Promise<Scheduler | null> {

@@ -25,6 +25,7 @@ export class SimulatedProgram {
   /** What its queues, workers and listeners have emitted as `error`. */
   readonly errors: Error[] = [];
   readonly #backend: QuorateBackendFactory;
+  readonly #objects: { close(force: boolean): Promise<void> }[] = [];
 
   constructor(process: TestProcess, options: BackendOptions = {}) {
     this.process = process;
@@ -40,23 +41,32 @@ export class SimulatedProgram {
     return this.process.run(code);
   }
 
+  /** Closes all that the program has made, and its workers by force. */
+  async close(): Promise<void> {
+    await this.run(async () => Promise.all(this.#objects.map(async (object) => object.close(true))));
+  }
+
   queue(name: string): SimulatedQueue {
     const queue: SimulatedQueue = this.run(() => new Queue(name, { connection }, this.#backend));
+    this.#objects.push(queue);
     return queue.on('error', (error) => this.errors.push(error));
   }
 
   flows(): FlowProducer<IQueueBackend> {
     const flows = this.run(() => new FlowProducer({ connection }, this.#backend));
+    this.#objects.push(flows);
     return flows.on('error', (error) => this.errors.push(error));
   }
 
   worker(name: string, processor: Processor | null, options: Partial<WorkerOptions> = {}): SimulatedWorker {
     const worker = this.run(() => new Worker(name, processor, { ...options, connection }, this.#backend));
+    this.#objects.push(worker);
     return worker.on('error', (error) => this.errors.push(error));
   }
 
   events(name: string, lastEventId = '$'): QueueEvents<unknown, IQueueBackend> {
     const events = this.run(() => new QueueEvents(name, { connection, lastEventId }, this.#backend));
+    this.#objects.push(events);
     return events.on('error', (error) => this.errors.push(error));
   }
 }
