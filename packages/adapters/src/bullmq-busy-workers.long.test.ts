@@ -49,8 +49,9 @@ describe('a living BullMQ worker', () => {
           autorun: false,
         });
         if (kind === 'plain') await call(async (queue) => queue.addBulk(jobsOf(100)));
-        for (let id = 0; kind === 'scheduled' && id < 100; id += 1)
-          await call(async (queue) => queue.upsertJobScheduler(`s${id}`, { every: 3_600_000 }));
+        else
+          for (let id = 0; id < 100; id += 1)
+            await call(async (queue) => queue.upsertJobScheduler(`s${id}`, { every: 3_600_000 }));
         await cluster.advance(6_000);
         slow.delay(holder.process, 50);
         void holder.program.run(async () => holder.worker.run());

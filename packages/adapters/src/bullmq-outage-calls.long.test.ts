@@ -16,7 +16,9 @@ async function start(cluster: TestCluster) {
   await program.run(async () => (await worker.getNextJob('token')).moveToCompleted('done', 'token', false));
   const waiting = await program.run(async () => queue.add('job', {}));
   const wait = async (job: Job, ttl?: number, own = events): Promise<unknown> =>
-    program.run(async () => job.waitUntilFinished(own as never, ttl)).catch((error: Error) => error.message);
+    program
+      .run(async () => job.waitUntilFinished(own as never, ttl))
+      .catch((error: unknown) => (error as Error).message);
   return { program, queue, events, worker, done, waiting, wait };
 }
 
