@@ -11,7 +11,7 @@ import type {
 } from 'bullmq';
 import { EventStream, trimEvents } from './background/events.ts';
 import type { QueueSettings } from './connection.ts';
-import { addJob, addJobs, type Addition, copyOf, toAddition } from './operations/add.ts';
+import { addJob, addJobs, type Addition, toAddition } from './operations/add.ts';
 import * as changes from './operations/changes.ts';
 import {
   cleanStep,
@@ -22,12 +22,13 @@ import {
   type Sweep,
   type Swept,
 } from './operations/removal.ts';
-import { advanceScheduler, removeScheduler, upsertScheduler } from './operations/schedulers.ts';
+import { advanceScheduler, iterationOf, removeScheduler, upsertScheduler } from './operations/schedulers.ts';
 import * as settings from './operations/settings.ts';
 import { stateOf, unprocessedTree } from './queries.ts';
 import type { Queues } from './queues.ts';
-import { numberOf, textOf } from './store/given.ts';
+import { durationOf, linesOf, nameOf, numberOf, optionOf, textOf } from './store/given.ts';
 import { type Counters, type FinishedState, QueueKeys } from './store/layout.ts';
+import { copyOf, correctWorkerOptions } from './store/options.ts';
 import { QueueReader } from './store/queue-reader.ts';
 import type { Operation } from './store/queue-transaction.ts';
 import { WorkingBackend } from './working-backend.ts';
@@ -54,6 +55,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   constructor(queues: Queues, name: string, options: QueueSettings, kind: 'producer' | 'worker' | 'events') {
     super(queues, name, options, kind === 'worker' ? kind : 'producer');
     this.#readsEvents = kind === 'events';
+    if (kind === 'worker') correctWorkerOptions(options);
     if (kind === 'worker') void this.setName(this.clientName(options.name ? `:w:${options.name}` : ''));
   }
 
@@ -126,9 +128,8 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     jobOptions: JobsOptions,
   ): Promise<[string, number]> {
     const template = { data: JSON.parse(data), opts: copyOf(opts) };
-    return this.submit(
-      upsertScheduler(this.queue, { id, nextOfPattern, rules, template, jobOptions: copyOf(jobOptions) }),
-    );
+    const upsert = { ...iterationOf(id, nextOfPattern, jobOptions), rules: copyOf(rules), template };
+    return this.submit(upsertScheduler(this.queue, upsert));
   }
 
   async updateJobSchedulerNextMillis(
@@ -138,12 +139,9 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     jobOptions: JobsOptions,
     producerId?: string,
   ): Promise<string | null> {
+    const advancing = advanceScheduler(this.queue, iterationOf(id, nextOfPattern, jobOptions), producerId);
     // BullMQ makes this call between the claim of a scheduler's job and its start.
-    return this.renewals.holdUp(
-      this.submit(
-        advanceScheduler(this.queue, { id, nextOfPattern, jobOptions: copyOf(jobOptions) }, producerId),
-      ),
-    );
+    return this.renewals.holdUp(this.submit(advancing));
   }
 
   async removeJobScheduler(id: string): Promise<number> {
@@ -155,22 +153,30 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   async addLog(id: string, line: string, keep?: number): Promise<number> {
-    const count = await this.submit(changes.addLog(this.#job(id), textOf(line), keep || Infinity));
-    if (!keep || count <= keep) return count;
-    await this.clearLogs(id, keep);
-    return keep;
+    const lines = linesOf(keep);
+    const count = await this.submit(
+      changes.addLog(this.#job(id), textOf(line), lines > 0 ? lines : Infinity),
+    );
+    if (count > lines) await this.clearLogs(id, lines);
+    return Math.min(count, lines);
   }
 
-  async clearLogs(id: string, keep = 0): Promise<void> {
-    while ((await this.submit(changes.shortenLog(this.#job(id), Math.max(0, keep)))) > Math.max(0, keep));
+  async clearLogs(id: string, keep?: number): Promise<void> {
+    const shorten = async (lines: number): Promise<number> =>
+      this.submit(changes.shortenLog(this.#job(id), lines));
+    // Unlike with Redis, NaN removes nothing.
+    let lines = keep || Number.isNaN(keep) ? linesOf(keep) : 0;
+    // As with Redis, a negative number removes that many of the oldest lines.
+    if (lines < 0) lines = Math.max(0, (await shorten(Infinity)) + lines);
+    while ((await shorten(lines)) > lines);
   }
 
   async changeDelay(id: string, delay: number): Promise<void> {
-    await this.submit(changes.changeDelay(this.#job(id), numberOf(delay)));
+    await this.submit(changes.changeDelay(this.#job(id), delay));
   }
 
   async changePriority(id: string, priority = 0, isFirst = false): Promise<void> {
-    await this.submit(changes.changePriority(this.#job(id), numberOf(priority), isFirst));
+    await this.submit(changes.changePriority(this.#job(id), optionOf(priority) ?? 0, isFirst));
   }
 
   async promote(id: string): Promise<void> {
@@ -239,8 +245,9 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     const state = stateOf(type);
     if (state === null)
       return this.submit(settings.publishEvent(this.queue, { event: 'cleaned', count: 0 })).then(() => []);
-    const ids = await this.#sweep({ state, left: limit > 0 ? limit : Infinity }, (position, count) =>
-      cleanStep(this.queue, position, time, count),
+    const ids = await this.#sweep(
+      { state, left: limit > 0 ? Math.floor(limit) : Infinity },
+      (position, count) => cleanStep(this.queue, position, time, count),
     );
     // Redis lists these newest first.
     return state === 'waiting' || state === 'active' ? ids.reverse() : ids;
@@ -275,7 +282,9 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   async setRateLimit(ms: number): Promise<void> {
-    await this.submit(settings.setRateLimit(this.queue, ms));
+    // Redis refuses these, so a window that is open stays open.
+    if (ms === null || !Number.isFinite(numberOf(ms))) return;
+    await this.submit(settings.setRateLimit(this.queue, numberOf(ms)));
   }
 
   async removeRateLimitKey(): Promise<number> {
@@ -283,7 +292,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   async removeDeduplicationKey(id: string, jobId: string): Promise<number> {
-    return this.submit(settings.removeDeduplication(this.queue, id, jobId));
+    return this.submit(settings.removeDeduplication(this.queue, id, nameOf(jobId)));
   }
 
   async deleteDeduplicationKey(id: string): Promise<number> {
@@ -305,7 +314,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   async readEvents(id: string, timeoutMs: number): Promise<StreamReadRaw> {
     const start = await this.#fixEventsStart();
     this.#events ??= new EventStream(new QueueReader(this.queues.client, this.queue, { signal: this.ended }));
-    const entries = await this.#events.read(id, start, timeoutMs);
+    const entries = await this.#events.read(textOf(id), start, durationOf(timeoutMs, 0));
     this.ended.throwIfAborted();
     return entries && [[this.toKey('events'), entries]];
   }

@@ -55,10 +55,13 @@ export async function countJobs(
 export async function countByPriority(reader: QueueReader, priorities: readonly number[]): Promise<number[]> {
   const { keys } = reader;
   const revision = await reader.revision();
-  const prefixOf = (priority: number): string =>
-    numberOf(priority) === 0 ? keys.index('waiting') : keys.index('prioritized') + priorityDigits(priority);
+  const keyOf = (priority: number): string => keys.index('prioritized') + priorityDigits(priority);
   return Promise.all(
-    priorities.map(async (priority) => reader.count({ prefix: prefixOf(priority) }, revision)),
+    priorities.map(numberOf).map(async (priority) => {
+      if (priority === 0) return reader.count({ prefix: keys.index('waiting') }, revision);
+      const [from, to] = [keyOf(priority), keyOf(priority + 1)];
+      return from === to ? 0 : reader.count({ from, to }, revision);
+    }),
   );
 }
 
@@ -103,7 +106,8 @@ export async function dependencies(
   const isPaged = childKinds.some((kind) => options[kind]);
   const kinds = isPaged ? childKinds.filter((kind) => options[kind]) : childKinds;
   const parts = kinds.map(async (kind) => {
-    const { cursor = 0, count: size = 20 } = options[kind] ?? {};
+    const { cursor: givenCursor = 0, count: givenSize = 20 } = options[kind] ?? {};
+    const [cursor, size] = [numberOf(givenCursor), numberOf(givenSize)];
     const ranks = isPaged ? { start: cursor, end: cursor + size - 1, isAscending: true } : allRanks;
     const { found, count } = await children(reader, id, kind, ranks);
     const hasValues = kind === 'processed' || kind === 'ignored';

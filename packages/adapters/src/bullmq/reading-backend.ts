@@ -3,6 +3,7 @@ import { type ClientRecord, Connection } from './connection.ts';
 import { concurrencyOf, limitedFor } from './operations/claim.ts';
 import { holderIn } from './operations/deduplication.ts';
 import * as queries from './queries.ts';
+import { numberOf } from './store/given.ts';
 import {
   childKinds,
   type FinishedState,
@@ -12,6 +13,7 @@ import {
   type Scheduler,
   type Status,
 } from './store/layout.ts';
+import { convertScheduler } from './store/records.ts';
 
 type Answer<Method extends 'getDependencies' | 'paginate' | 'getMetrics'> = ReturnType<IQueueBackend[Method]>;
 
@@ -74,7 +76,7 @@ export abstract class ReadingBackend extends Connection {
     const [{ fields }, window] = await this.read(async (reader) =>
       Promise.all([reader.meta(), reader.json<Limiter>(this.queue.limiter)]),
     );
-    const max = jobsMax || fields['max'];
+    const max = numberOf(jobsMax ?? 0) === 0 ? fields['max'] : jobsMax;
     // Without a limit, Redis answers with the TTL of its key, which is -2 for a missing one.
     return limitedFor(window, Number(max ?? 0), Date.now()) || (max === undefined ? -2 : 0);
   }
@@ -195,6 +197,7 @@ export abstract class ReadingBackend extends Connection {
   }
 
   async #scheduler(id: string): Promise<Scheduler | null> {
-    return this.read(async (reader) => reader.json<Scheduler>(this.queue.scheduler(id)));
+    const stored = await this.read(async (reader) => reader.json<Scheduler>(this.queue.scheduler(id)));
+    return stored && convertScheduler(stored);
   }
 }

@@ -1,7 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import type {
   JobProgress,
-  KeepJobs,
   MinimalJob,
   MoveToDelayedOpts,
   MoveToWaitingChildrenOpts,
@@ -27,9 +26,10 @@ import {
 } from './operations/finish.ts';
 import { ReadingBackend } from './reading-backend.ts';
 import { connectionClosed, pause } from './runner/outages.ts';
-import { numberOf } from './store/given.ts';
+import { optionOf, textOf } from './store/given.ts';
 import type { Status } from './store/layout.ts';
 import { checkSize, cutFailure, cutStacktrace } from './store/limits.ts';
+import { type Keep, metricsMinutesOf, retentionOf } from './store/options.ts';
 import type { Operation } from './store/queue-transaction.ts';
 
 /** A claim promotes due jobs for so many commits, about as many as Redis does, before it takes the best one so far. */
@@ -40,7 +40,6 @@ const promotionStepsMax = 64;
  */
 const notClaimed = Object.freeze(Object.create([])) as [];
 
-type Keep = boolean | number | KeepJobs | undefined;
 type Moved = { result: Next | []; finishedOn: number };
 type FailureFields = { readonly failedReason?: unknown; readonly stacktrace?: string };
 
@@ -103,7 +102,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     const text = JSON.stringify(result) ?? 'null';
     checkSize('result', text);
     const finish = { state: 'completed', changes: { returnvalue: JSON.parse(text) } } as const;
-    return this.#finish(job, finish, keep ?? this.settings.removeOnComplete, token, fetchesNext);
+    return this.#finish(job, finish, keep, token, fetchesNext);
   }
 
   async moveToFailed(
@@ -118,7 +117,7 @@ export abstract class WorkingBackend extends ReadingBackend {
       state: 'failed',
       changes: failureOf({ ...fields, failedReason: reason ?? 'null' }),
     } as const;
-    return this.#finish(job, finish, keep ?? this.settings.removeOnFail, token, fetchesNext);
+    return this.#finish(job, finish, keep, token, fetchesNext);
   }
 
   async moveToDelayed(
@@ -158,8 +157,8 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   async extendLocks(ids: string[], tokens: string[], duration: number): Promise<string[]> {
-    const lock = { durationMs: numberOf(duration), keepsLater: false };
-    const renewals = ids.map((id, index) => ({ id, token: tokens[index] ?? '', ...lock }));
+    const lock = { durationMs: optionOf(duration) ?? this.renewals.lockDuration, keepsLater: false };
+    const renewals = ids.map((id, index) => ({ id: textOf(id), token: tokens[index] ?? '', ...lock }));
     return this.track({ result: this.renewals.extend(renewals) });
   }
 
@@ -231,8 +230,8 @@ export abstract class WorkingBackend extends ReadingBackend {
     token: string,
     fetchesNext: boolean,
   ): Promise<Moved> {
-    const retention =
-      typeof keep === 'object' ? { ...keep } : { count: typeof keep === 'number' ? keep : keep ? 0 : -1 };
+    const ofWorker = this.settings[outcome.state === 'failed' ? 'removeOnFail' : 'removeOnComplete'];
+    const retention = retentionOf(keep, ofWorker);
     const startMs = performance.now();
     const { next, finishedOn, hasExcess } = await this.#end(job.id ?? '', token, (held) =>
       finishJob({
@@ -240,7 +239,7 @@ export abstract class WorkingBackend extends ReadingBackend {
         ...outcome,
         retention,
         attemptsMax: job.opts.attempts ?? 0,
-        metricsMinutes: this.settings.metrics?.maxDataPoints ?? 0,
+        metricsMinutes: metricsMinutesOf(this.settings.metrics),
         next: this.#nextClaimant(token, fetchesNext),
       }),
     );
@@ -281,7 +280,7 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   #held(id: string, token: string): Held {
-    return { queue: this.queue, id, token };
+    return { queue: this.queue, id: textOf(id), token };
   }
 
   #claimant(token: string, name = this.settings.name): Claimant {

@@ -1,6 +1,7 @@
-import type { JobJson, JobsOptions } from 'bullmq';
-import { textOf } from '../store/given.ts';
+import type { JobJson } from 'bullmq';
+import { optionOf, textOf } from '../store/given.ts';
 import { QueueKeys, type Status } from '../store/layout.ts';
+import { copyOf } from '../store/options.ts';
 import type { Operation, QueueTransaction } from '../store/queue-transaction.ts';
 import { deduplicate } from './deduplication.ts';
 import { enqueue, type NewJob } from './enqueue.ts';
@@ -10,11 +11,6 @@ import { Refusal } from './refusals.ts';
 
 /** Without `id`, the job gets the queue's next number. */
 export type Addition = Omit<NewJob, 'id'> & { readonly queue: QueueKeys; readonly id: string | undefined };
-
-/** Copies options, because the program may change them before they are stored. As with Redis, a null is left out. */
-export function copyOf(options: JobsOptions): JobsOptions {
-  return JSON.parse(JSON.stringify(options, (_, value: unknown) => value ?? undefined)) as JobsOptions;
-}
 
 export function toAddition(
   queue: QueueKeys,
@@ -29,7 +25,7 @@ export function toAddition(
     name: job.name,
     data: JSON.parse(job.data || '{}'),
     opts: copyOf(job.opts),
-    timestamp: job.timestamp,
+    timestamp: optionOf(job.timestamp) ?? Date.now(),
     relations: { parent, schedulerId: job.repeatJobKey, deduplicationId: job.deduplicationId },
     waitsForChildren,
   };

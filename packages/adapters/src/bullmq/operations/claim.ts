@@ -1,5 +1,5 @@
 import type { JobJson, RateLimiterOptions } from 'bullmq';
-import { numberOf } from '../store/given.ts';
+import { noLimit, numberOf, optionOf } from '../store/given.ts';
 import { digits, type Limiter, type Meta, nameIn, numberIn, type QueueKeys } from '../store/layout.ts';
 import { getJson, type NextRank, type Operation } from '../store/queue-transaction.ts';
 import { promote } from './enqueue.ts';
@@ -59,9 +59,10 @@ export async function claim(queue: JobTable, claimant: Claimant, mustDecide: boo
   const { tx } = queue;
   const meta = await queue.meta();
   const dueAt = await promoteDue(queue);
+  const max = meta.fields['max'] ?? claimant.limiter?.max ?? NaN;
   const limit = {
-    max: Number(meta.fields['max'] ?? claimant.limiter?.max),
-    duration: Number(meta.fields['duration'] ?? claimant.limiter?.duration),
+    max: optionOf(max) === undefined ? NaN : numberOf(max),
+    duration: numberOf(meta.fields['duration'] ?? claimant.limiter?.duration ?? 0),
   };
   const window = Number.isNaN(limit.max) ? null : await getJson<Limiter>(tx, queue.keys.limiter);
   const limitedMs = limitedFor(window, limit.max, tx.now);
@@ -99,7 +100,7 @@ function activate(job: Job, { token, name, lockDuration }: Claimant): Job {
     state: 'active',
     order: `${digits(now)}-${digits(claims, 6)}`,
     // BullMQ's token 0 asks for no lock.
-    claim: token === '0' ? undefined : { token, deadline: now + numberOf(lockDuration) },
+    claim: token === '0' ? undefined : { token, deadline: now + lockDuration },
     processedOn: now,
     processedBy: name || status.processedBy,
     attemptsStarted: (status.attemptsStarted ?? 0) + 1,
@@ -133,7 +134,8 @@ export function limitedFor(window: Limiter | null, max: number, now: number): nu
 }
 
 export function concurrencyOf({ fields }: Meta): number {
-  return Number(fields['concurrency'] ?? Infinity);
+  const concurrency = optionOf(fields['concurrency']) ?? noLimit;
+  return concurrency === noLimit ? Infinity : Math.max(0, Math.ceil(concurrency));
 }
 
 async function isMaxed(queue: JobTable, meta: Meta): Promise<boolean> {

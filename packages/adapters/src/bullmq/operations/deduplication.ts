@@ -91,7 +91,7 @@ export async function releaseAtFinish({ queue, id: jobId, status }: Job): Promis
   // A job with this id may have been added meanwhile, and it must not be overwritten.
   if ((await queue.load(successor.id)) !== null) return queue.emit('duplicated', { jobId: successor.id });
   assign(queue, { ...successor.opts.deduplication, id }, successor.id);
-  await enqueue(queue, { ...successor, timestamp: tx.now, relations: { deduplicationId: id } });
+  await enqueue(queue, { ...successor, timestamp: tx.now, relations: { deduplicationId: id } }, true);
 }
 
 /** Frees the id of a job that is removed, even if it has a TTL. */

@@ -1,4 +1,6 @@
+import { optionOf } from '../store/given.ts';
 import { type Content, digits, type Status } from '../store/layout.ts';
+import { convertStatus } from '../store/records.ts';
 import type { Job, JobTable, Slot } from './job-table.ts';
 
 export type NewJob = Content & {
@@ -7,19 +9,24 @@ export type NewJob = Content & {
   readonly waitsForChildren?: boolean | undefined;
 };
 
-/** Stores a new job in the state that its options ask for. */
-export async function enqueue(queue: JobTable, job: NewJob): Promise<Job> {
+/**
+ * Stores a new job in the state that its options ask for. Redis ignores a delay that is text or negative, and sorts a negative
+ * priority first. For the job of a scheduler or of `keepLastIfActive`, which `isDerived`, it does the opposite.
+ */
+export async function enqueue(queue: JobTable, job: NewJob, isDerived = false): Promise<Job> {
   const { id, relations, waitsForChildren, ...content } = job;
   const { delay, priority, lifo } = content.opts;
-  const fields = { ...relations, delay: delay || undefined, priority: priority || undefined };
+  const fields = convertStatus({ ...relations, delay: delay || undefined, priority: priority || undefined });
   if (waitsForChildren) {
     const slot = waitingChildrenSlot(content.timestamp);
     const parent = queue.insert(id, content, { ...slot, ...fields, hasChildren: true });
     queue.emit('waiting-children', { jobId: id });
     return parent;
   }
-  const dueAt = typeof delay === 'number' && delay > 0 ? content.timestamp + delay : null;
-  const slot = await (dueAt === null ? queue.readySlot(priority, lifo) : queue.delayedSlot(dueAt));
+  const isDelayed = isDerived ? fields.delay !== undefined : typeof delay === 'number' && delay > 0;
+  const dueAt = isDelayed ? content.timestamp + Math.max(0, fields.delay ?? 0) : null;
+  const rank = isDerived ? Math.max(0, fields.priority ?? 0) : fields.priority;
+  const slot = await (dueAt === null ? queue.readySlot(rank, lifo) : queue.delayedSlot(dueAt));
   const added = queue.insert(id, content, { ...slot, ...fields });
   if (dueAt === null) queue.emit('waiting', { jobId: id });
   else queue.emit('delayed', { jobId: id, delay: dueAt });
@@ -33,10 +40,11 @@ export function waitingChildrenSlot(time: number): Slot {
 /** Moves a job to the delayed ones, due `delay` after the time `from`. */
 export async function moveToDelayed(
   job: Job,
-  { from, delay }: { readonly from: number; readonly delay: number },
+  time: { readonly from: number; readonly delay: number },
   changes: Partial<Status> = {},
 ): Promise<void> {
-  const dueAt = from + (delay > 0 ? delay : 0);
+  const delay = optionOf(time.delay) ?? 0;
+  const dueAt = time.from + Math.max(0, delay);
   job.queue.update(job, { ...changes, ...(await job.queue.delayedSlot(dueAt)), delay });
   job.queue.emit('delayed', { jobId: job.id, delay: dueAt });
 }

@@ -69,13 +69,13 @@ export function finishJob(finish: Finish): Operation<Finished> {
         queue.load(id).then(async (job) => job && prefetchParent(job)),
         claimant && prefetchClaim(queue, claimant, nextRank),
         tx.isStarving || prefetchRetention(queue, state, retention, nextRank),
-        metricsMinutes > 0 && tx.get(queue.keys.metrics(state)),
+        metricsMinutes !== 0 && tx.get(queue.keys.metrics(state)),
       ]);
     },
     run: async (tx) => {
       const queue = new JobTable(tx, finish.queue);
       const hasExcess = await end(await queue.require(id, 'moveToFinished'), finish);
-      if (metricsMinutes > 0) await countFinished(queue, state, metricsMinutes);
+      if (metricsMinutes !== 0) await countFinished(queue, state, metricsMinutes);
       const claimant = finish.next(tx);
       const next = claimant && (await claim(queue, claimant, false));
       const isIdle = claimant === null || (next?.[0] === null && next[2] + next[3] === 0);

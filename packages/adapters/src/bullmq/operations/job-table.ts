@@ -1,4 +1,5 @@
 import type { JobJson, JobProgress } from 'bullmq';
+import { nameOf, optionOf, textOf } from '../store/given.ts';
 import {
   type Content,
   type Counters,
@@ -15,6 +16,7 @@ import {
 } from '../store/layout.ts';
 import { checkSize } from '../store/limits.ts';
 import { fromJson, getJson, type QueueTransaction } from '../store/queue-transaction.ts';
+import { convertStatus, dropNulls } from '../store/records.ts';
 import { Refusal } from './refusals.ts';
 
 /** Positions at the back of the waiting jobs count up from here, and those at the front count down. */
@@ -64,7 +66,7 @@ export class JobTable {
     const status =
       fromJson<Status>(await this.tx[read](this.keys.status(id))) ??
       fromJson<JobRecord>(await this.tx[read](this.keys.job(id)))?.initial;
-    return status === undefined ? null : { queue: this, id, status };
+    return status === undefined ? null : { queue: this, id: textOf(id), status: convertStatus(status) };
   }
 
   /** Like `load`, but refuses the call if there is no such job. */
@@ -167,12 +169,12 @@ export function isLocked({ claim }: Status, now: number): boolean {
 export function toJobJson(id: string, content: Content, status: Status): JobJson {
   const job: { [Field in keyof JobJson]: JobJson[Field] | undefined } = {
     id,
-    name: content.name,
+    name: nameOf(content.name),
     data: JSON.stringify(content.data),
-    opts: content.opts,
-    timestamp: content.timestamp,
+    opts: dropNulls(content.opts),
+    timestamp: Math.trunc(optionOf(content.timestamp) ?? 0),
     delay: Math.trunc(status.delay ?? 0),
-    priority: status.priority ?? 0,
+    priority: Math.trunc(status.priority ?? 0),
     progress: ('progress' in status ? status.progress : 0) as JobProgress,
     attemptsMade: status.attemptsMade ?? 0,
     attemptsStarted: status.attemptsStarted ?? 0,
@@ -182,7 +184,7 @@ export function toJobJson(id: string, content: Content, status: Status): JobJson
   };
   return Object.assign(job, {
     processedOn: status.processedOn,
-    processedBy: status.processedBy,
+    processedBy: nameOf(status.processedBy),
     finishedOn: status.finishedOn,
     stacktrace: JSON.stringify(status.stacktrace),
     deferredFailure: status.deferredFailure,

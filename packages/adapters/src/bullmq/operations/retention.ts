@@ -1,10 +1,10 @@
 import { type FinishedState, nameIn, numberIn, type QueueKeys } from '../store/layout.ts';
+import type { Retention } from '../store/options.ts';
 import type { NextRank, Operation } from '../store/queue-transaction.ts';
 import { JobTable } from './job-table.ts';
 import { detach } from './parents.ts';
 
-/** Which finished jobs stay: the newest `count`, for at most `age` seconds. A negative count keeps all. */
-export type Retention = { readonly count?: number; readonly age?: number; readonly limit?: number };
+export type { Retention };
 
 /** The most jobs that one operation removes, which leaves room in the commit for finishing a job and claiming one. */
 const removalsMax = 20;

@@ -1,7 +1,9 @@
 import type { JobsOptions, RepeatableOptions } from 'bullmq';
-import { numberOf } from '../store/given.ts';
+import { optionOf, textOf } from '../store/given.ts';
 import type { QueueKeys, Scheduler } from '../store/layout.ts';
+import { copyOf } from '../store/options.ts';
 import { getJson, type Operation } from '../store/queue-transaction.ts';
+import { convertScheduler } from '../store/records.ts';
 import { enqueue } from './enqueue.ts';
 import { type Job, JobTable } from './job-table.ts';
 import { purge } from './parents.ts';
@@ -9,6 +11,8 @@ import { Refusal } from './refusals.ts';
 
 /** How many later slots an interval tries if its job id is taken, as with Redis. */
 const slotsMax = 32;
+/** In the year 2286. Release 0.9.0 appends an offset that is text to the time, which gives a later one. */
+const plausibleMaxMs = 1e13;
 
 /** BullMQ's options for a scheduler's job. */
 export type ScheduledOptions = JobsOptions & { readonly repeat?: { every?: number; offset?: number | null } };
@@ -22,12 +26,20 @@ export type Upsert = {
   readonly jobOptions: ScheduledOptions;
 };
 
+type Iteration = Pick<Upsert, 'id' | 'nextOfPattern' | 'jobOptions'>;
+
+export function iterationOf(id: string, nextOfPattern: number, options: JobsOptions): Iteration {
+  // BullMQ's own `delay` is NaN for an interval. It is replaced anyway, and must cause no warning.
+  return { id: textOf(id), nextOfPattern, jobOptions: copyOf({ ...options, delay: 0 }) };
+}
+
 function jobIdOf(schedulerId: string, dueAt: number): string {
   return `repeat:${schedulerId}:${dueAt}`;
 }
 
 export async function schedulerOf({ tx, keys }: JobTable, id: string | undefined): Promise<Scheduler | null> {
-  return id === undefined ? null : getJson(tx, keys.scheduler(id));
+  const stored = id === undefined ? null : await getJson<Scheduler>(tx, keys.scheduler(id));
+  return stored && convertScheduler(stored);
 }
 
 /** Whether this is the latest job of a scheduler, which would stop without it. */
@@ -42,9 +54,14 @@ function nextAligned(now: number, every: number, offset: number): number {
   return aligned > now ? aligned : aligned + every;
 }
 
+function isPlausible(dueAt: number, every: number): boolean {
+  return dueAt - every < plausibleMaxMs;
+}
+
 /** The due time of an interval's next job. Times that have been missed are skipped. */
 function nextOfInterval(previous: number, now: number, every: number, offset: number): number {
-  return Math.floor(previous + every >= now ? previous + every : nextAligned(now, every, offset));
+  const isInTime = previous + every >= now && isPlausible(previous, every);
+  return Math.floor(isInTime ? previous + every : nextAligned(now, every, offset));
 }
 
 function firstOfInterval(now: number, every: number, offset: number, startDate: number | undefined): number {
@@ -62,7 +79,7 @@ async function isReplaceable({ queue, status: { state } }: Job): Promise<boolean
 export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[string, number]> {
   const { id, rules, template, jobOptions } = upsert;
   const { name, pattern, tz, limit, startDate, endDate } = rules;
-  const every = rules.every && numberOf(rules.every);
+  const [every, givenOffset] = [rules.every, rules.offset].map(optionOf);
   return {
     reads: 6,
     prefetch: async (tx) => Promise.allSettled([tx.get(keys.scheduler(id)), tx.get(keys.counters)]),
@@ -73,11 +90,12 @@ export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[str
       const isReplaced = pending !== null && (await isReplaceable(pending));
       if (isReplaced) await purge(pending);
       let next = upsert.nextOfPattern;
-      let offset = rules.offset ?? jobOptions.repeat?.offset ?? 0;
+      let offset = givenOffset ?? 0;
       if (every) {
-        if (before?.every !== every) next = firstOfInterval(tx.now, every, offset, startDate);
+        if (before?.every !== every || !isPlausible(before.next, every))
+          next = firstOfInterval(tx.now, every, offset, startDate);
         else next = isReplaced ? before.next : nextOfInterval(before.next, tx.now, every, offset);
-        offset = Math.floor(offset || next % every);
+        offset = Math.floor(offset || next - Math.floor(next / every) * every);
       }
       // If the scheduler's earlier job was promoted, its id is that of the next job again. With Redis, the new job wins.
       const taken = isReplaced && !every ? await queue.load(jobIdOf(id, next)) : null;
@@ -88,7 +106,7 @@ export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[str
         next += every;
       }
       const fields = { name, pattern, tz, every, limit, startDate, endDate, ...template, next };
-      const keptOffset = isReplaced ? (rules.offset ?? before?.offset) : offset;
+      const keptOffset = isReplaced ? (givenOffset ?? before?.offset) : offset;
       const scheduler = { ...fields, offset: keptOffset, iterations: before?.iterations ?? 1 };
       return schedule(queue, id, before, scheduler, jobOptions);
     },
@@ -98,7 +116,7 @@ export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[str
 /** Adds the job after `producerId`, unless that is not the latest. Resolves to the new job's id, or to null. */
 export function advanceScheduler(
   keys: QueueKeys,
-  { id, nextOfPattern, jobOptions }: Pick<Upsert, 'id' | 'nextOfPattern' | 'jobOptions'>,
+  { id, nextOfPattern, jobOptions }: Iteration,
   producerId: string | undefined,
 ): Operation<string | null> {
   return {
@@ -107,8 +125,8 @@ export function advanceScheduler(
       const queue = new JobTable(tx, keys);
       const before = await schedulerOf(queue, id);
       if (before === null || producerId !== jobIdOf(id, before.next)) return null;
-      const every = before.every ?? jobOptions.repeat?.every;
-      const offset = before.offset ?? jobOptions.repeat?.offset ?? 0;
+      const every = before.every ?? optionOf(jobOptions.repeat?.every);
+      const offset = before.offset ?? optionOf(jobOptions.repeat?.offset) ?? 0;
       const next = every ? nextOfInterval(before.next, tx.now, every, offset) : nextOfPattern;
       if ((await queue.content(jobIdOf(id, next))) !== null) {
         queue.emit('duplicated', { jobId: jobIdOf(id, next) });
@@ -137,7 +155,7 @@ async function schedule(
   const [jobId, delay] = [jobIdOf(id, next), Math.max(0, next - tx.now)];
   const opts = { ...options, jobId, delay };
   const relations = { schedulerId: id, deduplicationId: opts.deduplication?.id };
-  await enqueue(queue, { id: jobId, name, data, opts, timestamp: tx.now, relations });
+  await enqueue(queue, { id: jobId, name, data, opts, timestamp: tx.now, relations }, true);
   return [jobId, delay];
 }
 

@@ -1,6 +1,5 @@
 // Changes to a queue as a whole.
 import { isDeepStrictEqual } from 'node:util';
-import { numberOf } from '../store/given.ts';
 import type { Limiter, Meta, QueueEvent, QueueKeys } from '../store/layout.ts';
 import { getJson, type Operation } from '../store/queue-transaction.ts';
 import { freeId } from './deduplication.ts';
@@ -43,8 +42,7 @@ export function setPaused(keys: QueueKeys, isPaused: boolean): Operation<void> {
 export function setRateLimit(keys: QueueKeys, ms: number): Operation<void> {
   const count = Number.MAX_SAFE_INTEGER;
   return {
-    run: async (tx) =>
-      tx.put(keys.limiter, JSON.stringify({ count, until: tx.now + numberOf(ms) } satisfies Limiter)),
+    run: async (tx) => tx.put(keys.limiter, JSON.stringify({ count, until: tx.now + ms } satisfies Limiter)),
   };
 }
 

@@ -244,8 +244,14 @@ export function digits(number: number, width = 16): string {
   return String(Math.min(Math.max(Math.floor(number) || 0, 0), max)).padStart(width, '0');
 }
 
+/**
+ * Writes a priority so that keys sort by it, also if it is negative or a fraction: `-` sorts before `.`, and that before the digits.
+ * Release 0.9.0 writes all priorities below 1 as zeros, and -1 still shares them.
+ */
 export function priorityDigits(priority: number): string {
-  return digits(priority, 7);
+  if (priority < -1) return `-${priorityDigits(Math.max(1, 1e7 + priority))}`;
+  const rank = priority < 1 ? (priority + 1) / 2 : priority;
+  return digits(rank, 7) + (rank % 1 > 0 ? `.${digits((rank % 1) * 1e6, 6)}` : '');
 }
 
 /** The name of the key for one commit's events. It has their number, so that trimming need not read values. */

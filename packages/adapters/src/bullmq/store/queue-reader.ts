@@ -2,6 +2,7 @@ import type { CallOptions, KeyRange, KeyValue, QuorateClient, RangeOptions } fro
 import { numberOf } from './given.ts';
 import { type JobRecord, type Meta, parseMeta, type QueueKeys, type Status } from './layout.ts';
 import { fromJson } from './queue-transaction.ts';
+import { convertStatus } from './records.ts';
 
 /** A descending page costs the member a pass over the whole range, so pages of keys are large. */
 const pageKeys = 10_000;
@@ -52,7 +53,12 @@ export class QueueReader {
   async job(id: string, keys: QueueKeys = this.keys): Promise<{ content: JobRecord; status: Status } | null> {
     const [record, status] = await this.client.getMany([keys.job(id), keys.status(id)], this.callOptions);
     const content = fromJson<JobRecord>(record?.text() ?? null);
-    return content && { content, status: fromJson<Status>(status?.text() ?? null) ?? content.initial };
+    return (
+      content && {
+        content,
+        status: convertStatus(fromJson<Status>(status?.text() ?? null) ?? content.initial),
+      }
+    );
   }
 
   async status(id: string): Promise<Status | null> {
