@@ -212,7 +212,7 @@ function withoutId(job: object): object {
   return { ...job, id: undefined };
 }
 
-function comparable({ method, on }: Call, outcome: Outcome): Outcome {
+export function comparable({ method, on }: Call, outcome: Outcome): Outcome {
   const { value, error } = outcome;
   if (error !== undefined) return outcome;
   if (method === 'getRateLimitTtl' || method === 'moveToWait') return { value: inLongUnits(value) };

@@ -111,7 +111,7 @@ class QueueObjects {
   constructor(name: QueueName, { prefix, connection, backend, workers }: Setup) {
     const options = { prefix, connection };
     this.queue = new Queue(name, options, backend);
-    this.worker = new Worker(name, null, { ...workers[name], ...options, lockDuration: longMs }, backend);
+    this.worker = new Worker(name, null, { lockDuration: longMs, ...workers[name], ...options }, backend);
     this.#markers = new QueueEventsProducer(name, options, backend as never);
     this.#newRecorder = () =>
       new EventRecorder(name, { ...options, lastEventId: '0-0', autorun: true }, backend as never);
@@ -167,7 +167,9 @@ export class Subject {
     const { prefix, connection, backend } = setup;
     this.#prefix = prefix;
     this.#used = setup.used;
-    this.#queues = { a: new QueueObjects('a', setup), b: new QueueObjects('b', setup) };
+    const a = new QueueObjects('a', setup);
+    // No call reaches an unused queue, so it needs no connections of its own.
+    this.#queues = { a, b: setup.used.includes('b') ? new QueueObjects('b', setup) : a };
     this.#flows = new FlowProducer({ prefix, connection }, backend);
   }
 
