@@ -177,7 +177,15 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     );
   });
 
-  for (const release of ['b32d652b', 'a1962ada', '7efad291', '95920a2f', '919551ce', 'fe71e518']) {
+  for (const release of [
+    'b32d652b',
+    'a1962ada',
+    '7efad291',
+    '95920a2f',
+    '919551ce',
+    'fe71e518',
+    '730d4367',
+  ]) {
     test(`is applied over the manifests of ${release}`, { skip: missingRelease(release) }, async () => {
       const guide = new Guide('docs/operating/upgrades.md', plane.directory);
       await guide.succeeds(`git -C ${manifests}/../.. archive ${release} deploy/kubernetes | tar x`);
