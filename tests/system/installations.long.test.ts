@@ -208,6 +208,29 @@ test('openMember works on Bun', async () => {
   await steps.shareStore(packed, 'bun');
 });
 
+const bcryptProgram = `import { openMember } from 'quorate';
+
+const settings = { 'password-hash': 'bcrypt', 'bcrypt-cost': 4 };
+const member = await openMember({ dataDir: process.argv[2], settings });
+await member.client.users.add('ada', { password: 'a long password', timeoutMs: 120_000 });
+console.log('added');
+await member.close();
+`;
+
+test('threads start under --experimental-permission on Node.js 22, also from NODE_OPTIONS', async () => {
+  const here = join(packed.project, 'permission');
+  await mkdir(here);
+  await writeFile(join(here, 'program.mjs'), bcryptProgram);
+  const flags = ['--experimental-permission', '--allow-fs-read=*', '--allow-fs-write=*', '--allow-worker'];
+  for (const [args, environment] of [
+    [[...flags, 'program.mjs', 'first'], {}],
+    [['program.mjs', 'second'], { NODE_OPTIONS: flags.join(' ') }],
+  ] as const) {
+    const { stdout } = await succeed(await runtime('node22'), args, { directory: here, environment });
+    assert.equal(stdout, 'added\n');
+  }
+});
+
 describe('on Node.js 20', () => {
   test('the library fails at import with one sentence', async () => {
     for (const name of ['quorate', 'quorate/testing', 'quorate/keyv']) {

@@ -23,6 +23,15 @@ test('the permission model and the flags for warnings are passed on, unless only
   assert.deepEqual(threadFlags(nodeOptions, words, { hasOnlyEssentialFlags: true }), ['--conditions=a']);
 });
 
+test("the older name of the permission model's flag is passed on as the current one", () => {
+  const expected = ['--permission', '--allow-worker'];
+  for (const flag of ['--experimental-permission', '--experimental_permission']) {
+    assert.deepEqual(threadFlags('', [flag, '--allow-worker'], {}), expected);
+    assert.deepEqual(threadFlags(flag, ['--allow-worker'], {}), expected);
+    assert.deepEqual(threadFlags(`${flag} --allow-worker`, [], { hasOnlyEssentialFlags: true }), []);
+  }
+});
+
 test("a thread that loads files keeps the preloads of Yarn's Plug'n'Play, and only those", () => {
   const nodeOptions = String.raw`--require "C:\\my \"app\"\\.pnp.cjs" --experimental-loader file:///app/.pnp.loader.mjs -r ./my.pnp.cjs --import "a -C b"`;
   assert.deepEqual(threadFlags(nodeOptions, ['-r', './.pnp.cjs', '-r', './.pnp.cjs/agent.js'], {}), [

@@ -13,7 +13,12 @@ const supervisingFlag =
 /** The preloads of Yarn's Plug'n'Play, without which a thread finds no file of a package. */
 const yarnFlag = /^--(?:require|import|(?:experimental-)?loader)=(?:.*[\\/])?\.pnp\.(?:c?js|loader\.mjs)$/;
 
-const longNames: Readonly<Record<string, string>> = { '-C': '--conditions', '-r': '--require' };
+/** Other names of the flags above. Node.js 22 still accepts the older name of the permission model. */
+const aliases: Readonly<Record<string, string>> = {
+  '-C': '--conditions',
+  '-r': '--require',
+  '--experimental-permission': '--permission',
+};
 
 export type StartOptions = Omit<WorkerOptions, 'env' | 'execArgv'> & {
   /** Variables that the thread gets besides those of the process. */
@@ -58,7 +63,10 @@ export function threadFlags(
   return [...wordsOf(nodeOptions), ...execArgv]
     .map((word, at, words) => {
       if (!word.startsWith('-')) return '';
-      const flag = longNames[word] ?? word.replace(/^[^=]+/, (name) => name.replaceAll('_', '-'));
+      const flag = word.replace(/^[^=]+/, (written) => {
+        const name = written.replaceAll('_', '-');
+        return aliases[name] ?? name;
+      });
       // Node.js takes no word that begins with a dash as a value.
       return words[at + 1]?.startsWith('-') === false ? `${flag}=${words[at + 1]}` : flag;
     })
