@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, symlink } from 'node:fs/promises';
+import { mkdir, mkdtemp, realpath, rename, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { configure } from '../member-configuration.ts';
+import { digests } from './essential-options.ts';
 import { OwnBackups } from './own-backups.ts';
 
 const backupsOf = (options) => new OwnBackups(configure({ dataDir: 'data', ...options }));
@@ -60,18 +61,73 @@ test('two spellings of a URL or folder are the same target', () => {
   }
 });
 
-test('a symbolic link leads to the same target, also before the folder exists', async (context) => {
+const kinds = { backupUrl: (path) => url(pathToFileURL(path)), "settings['backup-dir']": folder };
+
+async function temporary(context) {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-backups-'));
   context.after(async () => rm(directory, { recursive: true }));
-  const through = async (link) => {
-    await symlink(directory, join(directory, link), 'junction');
-    return backupsOf(url(pathToFileURL(join(directory, link, 'backup'))));
-  };
-  const [host, guest] = [await through('first'), await through('second')];
-  const state = { pid: 7, backups: host.targets };
-  host.see(state, true, 0);
-  guest.see(state, false, 0);
-  while (host.targets.backupUrl.length + guest.targets.backupUrl.length < 4)
-    await nextTurn(null, { signal: context.signal });
-  assert.deepEqual(guest.see(state, false, 100_000), []);
-});
+  return (...names) => join(directory, ...names);
+}
+
+/** Lets `own` see the state of `host`, and resolves when it has looked at its folder. */
+async function look(context, own, host, seconds) {
+  const [before] = Object.values(own.targets);
+  own.see({ pid: 7, backups: host.targets }, own === host, seconds * 1000);
+  while (Object.values(own.targets)[0] === before) await nextTurn(null, { signal: context.signal });
+}
+
+function displacedAt(seconds, guest, host) {
+  guest.see({ pid: 7, backups: host.targets }, false, seconds * 1000);
+  return guest.displaced;
+}
+
+for (const [option, optionsFor] of Object.entries(kinds)) {
+  const backupsAt = (...paths) => paths.map((path) => backupsOf(optionsFor(path)));
+
+  test(`${option}: a symbolic link leads to the same target before the folder exists, also for release 0.9.0`, async (context) => {
+    const at = await temporary(context);
+    await mkdir(at('volume'));
+    for (const link of ['first', 'second']) await symlink(at('volume'), at(link), 'junction');
+    const [host, guest] = backupsAt(at('first/backup'), at('second/backup'));
+    await look(context, host, host, 0);
+    await look(context, guest, host, 0);
+    assert.deepEqual(displacedAt(100, guest, host), []);
+    // That release has the digests of its path and of its real path.
+    const paths = [at('second/backup'), join(await realpath(at('volume')), 'backup')];
+    const older = { targets: { [option]: digests(...paths) } };
+    assert.ok(host.targets[option].some((digest) => older.targets[option].includes(digest)));
+    assert.deepEqual([displacedAt(200, host, older), displacedAt(300, host, older)], [[], []]);
+  });
+
+  // A renamed volume stands for a second mount: no link connects its paths.
+  for (const name of ['.', 'missing/backup']) {
+    test(`${option}: the folder ${name} of a volume is the same at another path, unlike other folders`, async (context) => {
+      const at = await temporary(context);
+      await mkdir(at('first/sibling'), { recursive: true });
+      await mkdir(at('other'));
+      const [host, guest] = backupsAt(at('first', name), at('second', name));
+      const others = backupsAt(at('other', name), at('second/sibling'), at('second/missing/sibling'));
+      await look(context, host, host, 0);
+      await rename(at('first'), at('second'));
+      for (const each of [guest, ...others]) await look(context, each, host, 0);
+      assert.deepEqual(displacedAt(100, guest, host), []);
+      for (const other of others) assert.deepEqual(displacedAt(100, other, host), [option]);
+    });
+  }
+
+  test(`${option}: a folder is recognized after it was created, and no longer after it was replaced`, async (context) => {
+    const at = await temporary(context);
+    await mkdir(at('first'));
+    const [host, guest] = backupsAt(at('first/backup'), at('second/backup'));
+    await look(context, host, host, 0);
+    await mkdir(at('first/backup'));
+    await look(context, host, host, 20);
+    await rename(at('first'), at('second'));
+    await look(context, guest, host, 20);
+    assert.deepEqual(displacedAt(21, guest, host), []);
+    await rename(at('second/backup'), at('moved'));
+    await mkdir(at('second/backup'));
+    await look(context, guest, host, 100);
+    assert.deepEqual([displacedAt(101, guest, host), displacedAt(161, guest, host)], [[], [option]]);
+  });
+}

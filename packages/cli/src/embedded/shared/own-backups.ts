@@ -1,3 +1,5 @@
+import { stat } from 'node:fs/promises';
+import { dirname, relative } from 'node:path';
 import { parseBucketUrl } from '@quorate/backup/internal/bucket-url';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import { resolveLinks } from '@quorate/server/internal/directory-sockets';
@@ -5,6 +7,17 @@ import { backupsOf } from './capabilities.ts';
 import { patienceMs, remedyFor } from './capability-warnings.ts';
 import { absolute, digests } from './essential-options.ts';
 import type { BackupTargets, HostState } from './shared-state.ts';
+
+/** A folder can be created, replaced or mounted at any time. Several looks fit into `patienceMs`. */
+const lookIntervalMs = 10_000;
+
+type Folder = {
+  readonly path: string;
+  /** The digest of `path`. */
+  readonly spelling: readonly string[];
+  /** When to look at the folder again. Infinity during a look. */
+  dueMs: number;
+};
 
 /**
  * Compares the backups of one process with those of the host. All backups count as one capability, so a host with any backup keeps
@@ -14,8 +27,8 @@ export class OwnBackups {
   readonly targets: BackupTargets = {};
   /** The options for which all hosts have had another target for a minute. */
   displaced: readonly string[] = [];
-  /** The folders whose symbolic links are not resolved yet, by option. */
-  readonly #folders = new Map<string, string>();
+  /** By option. */
+  readonly #folders = new Map<string, Folder>();
   #differingSinceMs = new Map<string, number>();
   readonly #warned = new Set<string>();
 
@@ -24,17 +37,23 @@ export class OwnBackups {
     const bucket = continuousBackup && parseBucketUrl(continuousBackup.url);
     for (const option of backupsOf(configuration)) {
       const folder = option !== 'backupUrl' ? backupDir : bucket?.kind === 'folder' ? bucket.path : null;
-      if (folder !== null) this.#folders.set(option, absolute(folder));
-      this.targets[option] = digests(this.#folders.get(option) ?? bucket?.url);
+      const path = folder === null ? null : absolute(folder);
+      const spelling = (this.targets[option] = digests(path ?? bucket?.url));
+      if (path !== null) this.#folders.set(option, { path, spelling, dueMs: -Infinity });
     }
   }
 
   /** Call it regularly while a member is open. `nowMs` is from a monotonic clock. Returns the warnings that are due, each once. */
   see({ pid, backups = {} }: HostState, isSelf: boolean, nowMs: number): readonly string[] {
+    const differs = (option: string, own: readonly string[]): boolean =>
+      backups[option]?.some((digest) => own.includes(digest)) === false;
     const differing = Object.entries(this.targets).flatMap(([option, own]) =>
-      backups[option]?.some((digest) => own.includes(digest)) === false ? option : [],
+      differs(option, own) ? option : [],
     );
-    if (isSelf || differing.length > 0) this.#resolveLinks();
+    // A folder may be on a mount that hangs. So nothing waits for a look, and a client looks only if its path differs.
+    for (const [option, folder] of this.#folders)
+      if (nowMs >= folder.dueMs && (isSelf || differs(option, folder.spelling)))
+        void this.#look(option, folder, nowMs);
     this.#differingSinceMs = new Map(
       differing.map((each) => [each, this.#differingSinceMs.get(each) ?? nowMs]),
     );
@@ -55,10 +74,27 @@ export class OwnBackups {
     });
   }
 
-  /** A backup's folder may be on a mount that hangs. So nothing waits for this, and a client does it only if its path differs. */
-  #resolveLinks(): void {
-    for (const [option, folder] of this.#folders)
-      void resolveLinks(folder).then((real) => (this.targets[option] = digests(folder, real)));
-    this.#folders.clear();
+  /** A process of release 0.9.0 knows a folder only by its two paths, so they stay among the digests. */
+  async #look(option: string, folder: Folder, nowMs: number): Promise<void> {
+    folder.dueMs = Infinity;
+    const real = await resolveLinks(folder.path);
+    this.targets[option] = [...digests(folder.path, real), ...(await identify(real))];
+    folder.dueMs = nowMs + lookIntervalMs;
+  }
+}
+
+/**
+ * The digest of a folder's device and inode, which are the same wherever it is mounted. A folder that does not exist yet, or that
+ * this process may not see, is identified by its nearest visible ancestor and the path from there. Empty if nothing identifies it.
+ */
+async function identify(path: string): Promise<readonly string[]> {
+  for (let ancestor = path; ; ancestor = dirname(ancestor)) {
+    const [found] = await Promise.allSettled([stat(ancestor, { bigint: true })]);
+    if (found.status === 'fulfilled') {
+      const { dev, ino } = found.value;
+      // A file system without inode numbers reports 0 for every folder.
+      return ino === 0n ? [] : digests([`${dev}:${ino}`, relative(ancestor, path)]);
+    }
+    if (dirname(ancestor) === ancestor) return [];
   }
 }

@@ -72,6 +72,8 @@ export class SharedDirectory implements HostingProcess {
   #lackingSinceMs: number | null = null;
   /** Why the last start after a handover has failed. */
   #handoverFailure: string | null = null;
+  /** Whether the last introduction has named a displaced backup. The host believes it until the next one. */
+  #hasToldOfDisplaced = false;
 
   /** `configuration.dataDir` is absolute. With `hosting`, it exists, and the result owns `hosting`. */
   static open(
@@ -330,6 +332,7 @@ export class SharedDirectory implements HostingProcess {
       hasFailedStart,
     };
     socket.write(`${JSON.stringify(introduction)}\n`);
+    this.#hasToldOfDisplaced = displacedBackups.length > 0;
   }
 
   #missBeat(): void {
@@ -386,7 +389,8 @@ export class SharedDirectory implements HostingProcess {
     for (const { message, code } of due) warnOnce(message, code);
     for (const message of this.backups.see(state, isSelf, nowMs)) warnOnce(message, 'QUORATE_BACKUP');
     const { displaced } = this.backups;
-    if (socket !== null && displaced.length > 0) this.#introduce(socket, false, displaced);
+    if (socket !== null && (displaced.length > 0 || this.#hasToldOfDisplaced))
+      this.#introduce(socket, false, displaced);
   }
 
   /** Why this process does not ask this host for a handover. Null if it does. */

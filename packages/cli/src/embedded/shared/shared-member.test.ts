@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -308,9 +308,13 @@ test('a process whose backup does not run beside that of the host warns, and the
   await open(urlOf('second'));
   assert.deepEqual([warnings, await failures()], [[], '']);
   const now = performance.now.bind(performance);
-  context.mock.method(performance, 'now', () => now() + 60_000);
+  let aheadMs = 60_000;
+  context.mock.method(performance, 'now', () => now() + aheadMs);
   while (!/has backupUrl, .* has another value/.test(await failures()))
     await sleep(50, null, { signal: context.signal });
+  // The failure ends when the second path leads to the host's folder.
+  await symlink(join(directory, 'first'), join(directory, 'second'), 'junction');
+  for (; (await failures()) !== ''; aheadMs += 10_000) await sleep(50, null, { signal: context.signal });
   await open({ settings: { 'backup-dir': join(directory, 'snapshots') } });
   assert.match(
     warnings.join(),

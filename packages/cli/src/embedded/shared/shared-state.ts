@@ -16,8 +16,8 @@ export type SharedIdentity = {
 };
 
 /**
- * For each option of `backupsOf`, the digests of the spellings of its URL or folder. Two processes have the same target if they have
- * a digest in common.
+ * For each option of `backupsOf`, the digests of the spellings of its URL or folder, and of the folder's inode. Two processes have
+ * the same target if they have a digest in common. A process of release 0.9.0 has no digest of the inode.
  */
 export type BackupTargets = Record<string, readonly string[]>;
 
