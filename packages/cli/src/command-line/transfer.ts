@@ -1,5 +1,6 @@
 import { tmpdir } from 'node:os';
 import { EngineError } from '@quorate/kv';
+import { codeOf } from '@quorate/protocol/internal/realms';
 import { StorageError } from '@quorate/storage';
 import { CliError, messageOf } from './cli-error.ts';
 import type { Context } from './context.ts';
@@ -35,10 +36,35 @@ export async function transfer<Result>(
   }
 }
 
+const tooManyFiles = {
+  problem: 'too many files and connections are open',
+  hint: 'Raise the limit (ulimit -n).',
+};
+
+/** The failures whose cause is a limit of the process and not the disk, by the code of the system's error. */
+const processLimits = new Map<unknown, { readonly problem: string; readonly hint: string }>([
+  [
+    'ERR_ACCESS_DENIED',
+    {
+      problem: 'the permission model of Node.js forbids a call',
+      hint: 'Allow the call if Node.js has a flag for it, or run without the permission model.',
+    },
+  ],
+  ['EMFILE', tooManyFiles],
+  ['ENFILE', tooManyFiles],
+]);
+
 /** The errors of the disk advise a member. */
 function reworded(place: Destination, cause: unknown): unknown {
   const { name, buildsStateThere } =
     typeof place === 'string' ? { name: place, buildsStateThere: false } : place;
+  if (!(cause instanceof EngineError || cause instanceof StorageError)) return cause;
+  const limit = processLimits.get(codeOf(cause.cause));
+  if (limit !== undefined) {
+    const file = cause instanceof EngineError ? cause.path : cause.file;
+    const text = `${limit.problem} at ${file ?? name} (${messageOf(cause.cause)})`;
+    return new CliError(text, { hint: limit.hint, cause });
+  }
   if (cause instanceof EngineError) {
     const problem = cause.code === 'disk-full' ? 'no space is left' : cause.message;
     const hint = buildsStateThere
@@ -49,7 +75,6 @@ function reworded(place: Destination, cause: unknown): unknown {
       cause,
     });
   }
-  if (!(cause instanceof StorageError)) return cause;
   if (cause.code === 'disk-full') {
     const hint = 'Nothing was written. Free some space, or choose another disk.';
     return new CliError(`no space left on the disk for ${name}`, { hint, cause });

@@ -1,7 +1,7 @@
 import { closeSync, constants, fsyncSync, mkdirSync, openSync, statfsSync } from 'node:fs';
 import path from 'node:path';
 import { openFile } from '@quorate/protocol/internal';
-import { codeOf } from '@quorate/protocol/internal/realms';
+import { codeOf, messageOf } from '@quorate/protocol/internal/realms';
 import { diskFull, EngineError } from './engine-error.ts';
 
 /** Windows refuses to flush a directory. NTFS journals file names, and flushing a file also writes the journal. */
@@ -120,6 +120,12 @@ export function fileSystemError(error: unknown, file: string): EngineError {
       return new EngineError(
         'failed',
         `too many files and connections are open to use ${file}: raise the limit (ulimit -n, LimitNOFILE) or find what leaves them open, then start the member again`,
+        { path: file, cause: error },
+      );
+    case 'ERR_ACCESS_DENIED':
+      return new EngineError(
+        'failed',
+        `the permission model of Node.js forbids a call for ${file}: allow the call if Node.js has a flag for it, or run without the permission model (${messageOf(error)})`,
         { path: file, cause: error },
       );
     default:

@@ -161,6 +161,11 @@ describe('backups', () => {
     for (const [code, message] of [
       ['ENOSPC', /no space left on the disk for full\. Nothing was written/],
       ['EIO', /the disk failed at .*full \(EIO\)\. Check the disk/],
+      [
+        'ERR_ACCESS_DENIED',
+        /: the permission model of Node\.js forbids a call at .*full .*\. Allow the call/,
+      ],
+      ['EMFILE', /: too many files and connections are open at .*full \(EMFILE\)\. Raise the limit/],
     ] as const) {
       t.mock.method(NodeFileSystem.prototype, 'makeDirectory', async () => {
         throw Object.assign(new Error(code), { code });
