@@ -40,6 +40,7 @@ export const extraTopics: readonly ExtraTopic[] = [
       'docs/getting-started/install.md',
       'tests/deploy/{boot-host.sh,private-host.ts}',
       'packages/cli/src/embedded/shared/thread/**',
+      'packages/kv/src/engine/**/*-worker.ts',
       'tests/system/harness/{installed-package,first-steps,runtimes,shared-counter}.ts',
     ],
   },

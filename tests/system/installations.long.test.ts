@@ -208,6 +208,38 @@ test('openMember works on Bun', async () => {
   await steps.shareStore(packed, 'bun');
 });
 
+/** Makes the engine start its threads for checkpoints and for reads, and prints their exit codes. */
+const threadsProgram = `import { openMember } from 'quorate';
+import threads from 'node:worker_threads';
+
+const patient = { timeoutMs: 120_000 };
+const ends = [];
+// Deno has no event for a new thread.
+threads.Worker = class extends threads.Worker {
+  constructor(...args) {
+    super(...args);
+    ends.push(new Promise((resolve) => this.once('exit', resolve)));
+  }
+};
+const member = await openMember({ dataDir: 'data' });
+for (let batch = 0; batch < 40; batch += 1) {
+  const entries = Array.from({ length: 100 }, (_, index) => [batch + '/' + index, 'x'.repeat(5_000)]);
+  await member.client.putMany(entries, patient);
+}
+await member.client.rangePage({ prefix: '' }, { limit: 4_000, ...patient });
+await member.close();
+console.log((await Promise.all(ends)).join());
+`;
+
+test("the engine's threads end without an error on Deno", async () => {
+  const here = join(packed.project, 'deno');
+  await mkdir(here);
+  await writeFile(join(here, 'program.mjs'), threadsProgram);
+  const options = { directory: here, environment: { DENO_NO_UPDATE_CHECK: '1', NO_COLOR: '1' } };
+  const { stdout, stderr } = await succeed(await runtime('deno'), ['run', '-A', 'program.mjs'], options);
+  assert.deepEqual({ stdout, stderr }, { stdout: '0,0\n', stderr: '' });
+});
+
 const bcryptProgram = `import { openMember } from 'quorate';
 
 const settings = { 'password-hash': 'bcrypt', 'bcrypt-cost': 4 };

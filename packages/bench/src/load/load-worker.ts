@@ -60,7 +60,7 @@ async function main(): Promise<void> {
         await generator.stop();
         await target[Symbol.asyncDispose]();
         await clock[Symbol.asyncDispose]();
-        port.close();
+        port.unref(); // This ends the thread. Deno's `parentPort` has no `close`.
         return;
     }
   };

@@ -25,7 +25,7 @@ const truncate = database.prepare('PRAGMA wal_checkpoint(TRUNCATE)');
 port.on('message', (request: CheckpointRequest) => {
   if (request === 'close') {
     database.close();
-    port.close();
+    port.unref(); // This ends the thread. Deno's `parentPort` has no `close`.
     return;
   }
   const statement = request === 'truncate' ? truncate : checkpoint;

@@ -26,7 +26,7 @@ const touch = database.prepare('SELECT count(*) FROM json_each(?) CROSS JOIN rec
 port.on('message', (request: ReadRequest | 'close') => {
   if (request === 'close') {
     database.close();
-    port.close();
+    port.unref(); // This ends the thread. Deno's `parentPort` has no `close`.
     return;
   }
   const answer: JoinedRecords[] = [];

@@ -17,7 +17,7 @@ const port = parentPort;
 
 port.on('message', (request: SegmentReadRequest | 'close') => {
   if (request === 'close') {
-    port.close();
+    port.unref(); // This ends the thread. Deno's `parentPort` has no `close`.
     return;
   }
   const answer = read(request);
