@@ -49,10 +49,10 @@ export function toHandle(
     if (isClosed) throw new QuorateError('client-closed', `member ${name} is closed`);
     const text = source.trouble()?.hasStopped === true ? null : await source.metrics();
     if (text !== null) return text;
-    throw new QuorateError(
-      'unavailable',
-      `member ${name} ${source.trouble()?.cause ?? 'has not started yet'}`,
-    );
+    const trouble = source.trouble();
+    throw new QuorateError('unavailable', `member ${name} ${trouble?.cause ?? 'has not started yet'}`, {
+      hasMemberStopped: trouble?.hasStopped,
+    });
   };
   const close = async (): Promise<void> => {
     isClosed = true;

@@ -167,7 +167,12 @@ test('after it has stopped, calls fail without waiting, and its data can still b
   await b.failed;
   // A call that waits for its time limit is cancelled first.
   const options = { timeoutMs: 3_600_000, signal: AbortSignal.timeout(patient.timeoutMs) };
-  const stopped = { code: 'unavailable', outcome: 'none', message: /^member b has stopped: .*removed/ };
+  const stopped = {
+    code: 'unavailable',
+    outcome: 'none',
+    hasMemberStopped: true,
+    message: /^member b has stopped: .*removed/,
+  };
   const calls = [
     client.get('key', options),
     ...['x', 'x', 'y'].map(async (key) => client.put(key, '', options)),

@@ -118,7 +118,10 @@ export class Sender implements LegSender {
     const endpoint = route.endpoint.address;
     const { member = endpoint, trouble = null } = route.connection.condition?.() ?? {};
     const message = `${member} ${trouble?.cause ?? 'is not available: no connection in time'}`;
-    const details = { endpoint, ...(trouble !== null && { hint: trouble.hint }) };
+    const details = {
+      endpoint,
+      ...(trouble !== null && { hint: trouble.hint, hasMemberStopped: trouble.hasStopped }),
+    };
     return { error: new QuorateError('unavailable', message, details), advice: 'next-endpoint' };
   }
 

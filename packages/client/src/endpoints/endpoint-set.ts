@@ -3,7 +3,7 @@ import type { Settings } from '../client-options.ts';
 import type { Connection } from '../transport/connection.ts';
 import { type Endpoint, parseEndpoint } from '../transport/endpoint.ts';
 import { NetworkConnection } from '../transport/network-connection.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, type QuorateErrorDetails } from '../quorate-error.ts';
 import { Route } from './route.ts';
 
 export type { Route };
@@ -134,13 +134,15 @@ export class EndpointSet {
   waitedTooLong(message: string, details: { readonly hint?: string } = {}): QuorateError {
     const trouble = this.knownTrouble();
     if (trouble === null) return new QuorateError('deadline-exceeded', message, details);
-    return new QuorateError('deadline-exceeded', trouble.message, { hint: trouble.hint });
+    return new QuorateError('deadline-exceeded', trouble.message, trouble.details);
   }
 
   /** Why the current member cannot serve, if its connection knows that without asking it. */
-  knownTrouble(): { readonly message: string; readonly hint: string } | null {
+  knownTrouble(): { readonly message: string; readonly details: QuorateErrorDetails } | null {
     const { member, trouble = null } = this.routes[this.#current]?.connection.condition?.() ?? {};
-    return trouble && { message: `${member} ${trouble.cause}`, hint: trouble.hint };
+    if (trouble === null) return null;
+    const details = { hint: trouble.hint, hasMemberStopped: trouble.hasStopped };
+    return { message: `${member} ${trouble.cause}`, details };
   }
 
   close(): void {

@@ -181,16 +181,21 @@ export function judgeFailure(
   const { grpcCode, operationIndex } = failure;
   const details = { outcome, grpcCode, endpoint, ...(operationIndex !== undefined && { operationIndex }) };
   const { member = endpoint, trouble = null } = failure.condition ?? {};
+  const hasMemberStopped = trouble?.hasStopped;
   if (outcome === 'unknown' && code !== 'answer-lost') {
     const reason = trouble === null ? text : `it ${trouble.cause}`;
     const message = `${member} did not answer a write, which may or may not have taken effect (${reason})`;
     const advice = kind === 'session-write' ? adviceFor(code, failure) : 'give-up';
-    return { error: new QuorateError('unknown-outcome', message, details), advice };
+    return { error: new QuorateError('unknown-outcome', message, { ...details, hasMemberStopped }), advice };
   }
-  const troubleCode = trouble?.hasStopped === true ? 'unavailable' : code;
+  const troubleCode = hasMemberStopped === true ? 'unavailable' : code;
   const error =
     trouble !== null && memberFailures.has(code)
-      ? new QuorateError(troubleCode, `${member} ${trouble.cause}`, { ...details, hint: trouble.hint })
+      ? new QuorateError(troubleCode, `${member} ${trouble.cause}`, {
+          ...details,
+          hint: trouble.hint,
+          hasMemberStopped,
+        })
       : new QuorateError(
           code,
           refusalMessage(code, request) ?? messageOf(code, text, member, failure),

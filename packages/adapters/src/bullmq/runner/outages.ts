@@ -28,8 +28,8 @@ const passingCodes: ReadonlySet<QuorateErrorCode> = new Set([
 /** Whether a worker should wait until the cause of this error is over. */
 export function isPassing(error: unknown): error is QuorateError {
   if (!(error instanceof QuorateError)) return false;
-  // An embedded member that had to stop never returns. Only the message tells this from an outage.
-  if (error.code === 'unavailable' && error.message.includes(' has stopped: ')) return false;
+  // An embedded member that had to stop never returns.
+  if (error.hasMemberStopped === true) return false;
   return error.isOutage || error.outcome === 'unknown' || passingCodes.has(error.code);
 }
 

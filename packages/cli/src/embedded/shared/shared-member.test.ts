@@ -132,12 +132,18 @@ test('if the directory is deleted, the member fails for all, and nobody starts a
   await members[1].client.put('key', 'value', patient);
   // Synchronous, so that the member begins no write in the half-deleted directory. One that is under way can make a pass incomplete.
   while (existsSync(dataDir)) rmSync(dataDir, { recursive: true, maxRetries: 10 });
-  for (const { failed, client } of members) {
+  for (const member of members) {
+    const { failed, client } = member;
     assert.match((await failed).message, /was deleted, moved, replaced or unmounted/);
-    await assert.rejects(client.get('key', patient), {
-      code: 'unavailable',
-      message: /has stopped: .* was deleted/,
-    });
+    const stopped = { code: 'unavailable', hasMemberStopped: true, message: /has stopped: .* was deleted/ };
+    await assert.rejects(client.get('key', patient), stopped);
+    await assert.rejects(client.put('key', 'value', patient), stopped);
+    await assert.rejects(
+      client.transact(async (tx) => tx.increment('count'), patient),
+      stopped,
+    );
+    await assert.rejects(client.lock('lock'), stopped);
+    await assert.rejects(member.metrics(), stopped);
   }
   await Promise.all(members.map(async (member) => member.close()));
   assert.equal(existsSync(dataDir), false);

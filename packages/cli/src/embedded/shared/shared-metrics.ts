@@ -28,6 +28,6 @@ export async function readSharedMetrics(dataDir: string, view: SharedView): Prom
   const reason = trouble === null ? messageOf(cause) : `the member ${trouble.cause}`;
   throw new QuorateError('unavailable', `cannot read the metrics: ${reason}`, {
     cause,
-    ...(trouble && { hint: trouble.hint }),
+    ...(trouble && { hint: trouble.hint, hasMemberStopped: trouble.hasStopped }),
   });
 }
