@@ -86,6 +86,21 @@ describe('a BullMQ producer in an outage', () => {
     });
   }
 
+  for (const options of [{ timeoutMs: 30_000 }, {}]) {
+    it(`names the cause when its time has passed, with the options ${JSON.stringify(options)}`, async () => {
+      await withTestCluster({}, async (cluster) => {
+        const { call } = await startProducer(cluster, 'producer', options);
+        await call(async (queue) => queue.add('job', {}));
+        for (const member of cluster.members) cluster.kill(member);
+        for (const request of [
+          call(async (queue) => queue.count()),
+          call(async (queue) => queue.add('job', {})),
+        ])
+          await assert.rejects(ended(cluster, request), { message: /is not available/ });
+      });
+    });
+  }
+
   it('rejects when its own timeoutMs has passed', async () => {
     await withTestCluster({}, async (cluster) => {
       const { call } = await startProducer(cluster, 'producer', { timeoutMs: 30_000 });

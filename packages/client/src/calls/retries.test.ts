@@ -66,6 +66,34 @@ test('a write whose answer was lost keeps its unknown outcome when a stopped mem
   assert.equal((await client.get('a'))?.text(), '2');
 });
 
+test('a cancelled call has the failure of its last finished attempt, and none if there was none', async (context) => {
+  await using cluster = await FakeCluster.start(1);
+  const options = { endpoints: cluster.endpoints, clock: new InstantClock(), hedging: false };
+  const overNetwork = networkConnector(options);
+  const { faults } = cluster.member(0);
+  let [ending, attemptsLeft] = [new AbortController(), 0];
+  const connect = (...to) => {
+    const connection = overNetwork(...to);
+    const unary = connection.unary.bind(connection);
+    const abortingUnary = (attempt) => {
+      const result = unary(attempt);
+      if (attempt.signal === ending.signal && (attemptsLeft -= 1) === 0) ending.abort();
+      return result;
+    };
+    return Object.assign(connection, { unary: abortingUnary });
+  };
+  const client = inTestNamespace(new QuorateClient({ ...options, connect }));
+  context.after(() => client.close());
+  const cancelAt = async (attempt: number) => {
+    [ending, attemptsLeft] = [new AbortController(), attempt];
+    const [{ reason }] = await Promise.allSettled([client.get('a', { signal: ending.signal })]);
+    return [reason.code, reason.lastFailure?.code];
+  };
+  faults.push(overloaded, noLeader);
+  assert.deepEqual(await cancelAt(3), ['cancelled', 'no-leader']);
+  assert.deepEqual(await cancelAt(1), ['cancelled', undefined]);
+});
+
 test('a write is sent to the next endpoint when the first refuses connections', async (context) => {
   const { client, cluster, clock } = await startClient(context);
   await cluster.member(0).stop();

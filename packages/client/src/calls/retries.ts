@@ -4,6 +4,7 @@ import {
   maintenanceService,
   versionsService,
 } from '@quorate/protocol/internal';
+import type { QuorateError } from '../quorate-error.ts';
 import { keepsToken, logIn, mayLogInAgain, refusalsMax } from './authenticator.ts';
 import { noRoutes, type Route } from '../endpoints/endpoint-set.ts';
 import type { PreparedCall } from './prepared-call.ts';
@@ -45,6 +46,7 @@ export async function tryUntilDone<Response extends object>(
   let logins = 0;
   let again: Route | null = null;
   let refuser: Route | null = null;
+  let lastFailure: QuorateError | undefined;
   for (let made = first; ; made = null) {
     const { route, token, answer, failure }: EndedAttempt =
       made ??
@@ -59,7 +61,8 @@ export async function tryUntilDone<Response extends object>(
     if (failure === null) return sender.decode(call, answer, route);
     const { error } = failure;
     if (error.outcome === 'unknown') call.uncertain = error;
-    pauses.throwIfEnded(call.signal, call.uncertain ?? error);
+    pauses.throwIfEnded(call.signal, call.uncertain ?? error, lastFailure);
+    lastFailure = error;
     // If this member keeps rejecting the auth token and has also refused a login, the client has no way to authenticate
     // to this member. Treat the member as unavailable, because another member may still work.
     const loginRefusal = logins > 1 && failure.advice === 'log-in' ? route.health.loginRefusal : null;
@@ -95,7 +98,7 @@ export async function tryUntilDone<Response extends object>(
     publishRetry(call, route, error, pauseMs ?? 0);
     if (pauseMs === null) continue;
     await pauses.backOff(pauseMs, call.signal);
-    pauses.throwIfEnded(call.signal, call.uncertain ?? error);
+    pauses.throwIfEnded(call.signal, call.uncertain ?? error, lastFailure);
   }
 }
 

@@ -53,7 +53,7 @@ export class Sender implements LegSender {
     this.endpoints = new EndpointSet(settings);
     this.cluster = new ClusterGuard(settings.login);
     this.leader = new LeaderTracker(this.endpoints, settings);
-    this.pauses = new Pauses(settings);
+    this.pauses = new Pauses(settings, this.endpoints);
     this.order = new WriteOrder(settings, this.endpoints);
     this.window = new WriteWindow(settings);
     this.repair = new RouteRepair(settings, this.endpoints, this.pauses);
@@ -103,7 +103,7 @@ export class Sender implements LegSender {
       await this.order.wait(ticket, call, signal);
     } catch (error) {
       if (uncertain === null) throw error;
-      this.pauses.throwIfEnded(signal, uncertain);
+      this.pauses.throwIfEnded(signal, uncertain, uncertain);
       throw uncertain;
     }
   }

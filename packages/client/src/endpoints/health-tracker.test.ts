@@ -22,7 +22,7 @@ function track(context: TestContext): { tracker: HealthTracker; route: Route } {
   const tracker = new HealthTracker(
     endpoints,
     new LeaderTracker(endpoints, settings),
-    new RouteRepair(settings, endpoints, new Pauses(settings)),
+    new RouteRepair(settings, endpoints, new Pauses(settings, endpoints)),
     new Discovery(settings, endpoints, { listMembers: () => Promise.resolve([]) }),
   );
   return { tracker, route: endpoints.routes[0] as Route };

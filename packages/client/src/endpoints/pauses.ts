@@ -2,17 +2,20 @@ import { backoffDelayMs } from '../backoff.ts';
 import { setRetryTimer } from '../clock.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
 import type { Settings } from '../client-options.ts';
+import type { EndpointSet } from './endpoint-set.ts';
 
 /** The backoffs and other pauses of a client's calls. They end early when the client is closed. */
 export class Pauses {
   /** Set when the client begins to close. No call is retried afterwards. */
   isClosed = false;
   readonly #settings: Settings;
+  readonly #endpoints: EndpointSet;
   /** Maps the function that ends each current pause to whether that pause is a backoff before a retry. */
   readonly #ends = new Map<() => void, boolean>();
 
-  constructor(settings: Settings) {
+  constructor(settings: Settings, endpoints: EndpointSet) {
     this.#settings = settings;
+    this.#endpoints = endpoints;
   }
 
   /** Resolves after `delayMs`, or earlier if a signal is aborted or `endAll` is called. */
@@ -66,9 +69,20 @@ export class Pauses {
     }
   }
 
-  /** Throws `cancelled` or `client-closed`, with the outcome of `error`, if the signal or `close` has ended a call. */
-  throwIfEnded(signal: AbortSignal | undefined, { outcome }: Pick<QuorateError, 'outcome'>): void {
-    if (signal?.aborted === true) throw cancelled(signal, outcome);
+  /**
+   * Throws `cancelled` or `client-closed`, with the given outcome, if the signal or `close` has ended a call. `lastFailure` is the
+   * error of the call's last attempt that the signal did not end. What the connection knows of its member is newer, and comes first.
+   */
+  throwIfEnded(
+    signal: AbortSignal | undefined,
+    { outcome }: Pick<QuorateError, 'outcome'>,
+    lastFailure?: QuorateError,
+  ): void {
+    if (signal?.aborted === true) {
+      const trouble = this.#endpoints.knownTrouble();
+      const known = trouble && new QuorateError('unavailable', trouble.message, trouble.details);
+      throw cancelled(signal, outcome, known ?? lastFailure);
+    }
     if (this.isClosed)
       throw new QuorateError('client-closed', 'the client was closed during the call', { outcome });
   }

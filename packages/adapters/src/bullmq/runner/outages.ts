@@ -78,8 +78,11 @@ export async function withinTime<Result>(
   } catch (error) {
     if (!(signal.aborted && error instanceof QuorateError && error.code === 'cancelled')) throw error;
     const code = error.outcome === 'unknown' ? 'unknown-outcome' : 'deadline-exceeded';
-    throw new QuorateError(code, `the cluster did not finish the call within ${totalMs} ms`, {
+    const { message, hint = null } = error.lastFailure ?? {};
+    const reason = message === undefined ? '' : `: ${message}`;
+    throw new QuorateError(code, `the cluster did not finish the call within ${totalMs} ms${reason}`, {
       cause: error,
+      ...(hint !== null && error.outcome === 'none' && { hint }),
     });
   }
 }
