@@ -69,8 +69,8 @@ async function temporary(context) {
   return (...names) => join(directory, ...names);
 }
 
-/** Lets `own` see the state of `host`, and resolves when it has looked at its folder. */
-async function look(context, own, host, seconds) {
+/** Lets `own` see the state of `host`, and resolves when it has refreshed the digests of its folder. */
+async function refresh(context, own, host, seconds) {
   const [before] = Object.values(own.targets);
   own.see({ pid: 7, backups: host.targets }, own === host, seconds * 1000);
   while (Object.values(own.targets)[0] === before) await nextTurn(null, { signal: context.signal });
@@ -89,8 +89,8 @@ for (const [option, optionsFor] of Object.entries(kinds)) {
     await mkdir(at('volume'));
     for (const link of ['first', 'second']) await symlink(at('volume'), at(link), 'junction');
     const [host, guest] = backupsAt(at('first/backup'), at('second/backup'));
-    await look(context, host, host, 0);
-    await look(context, guest, host, 0);
+    await refresh(context, host, host, 0);
+    await refresh(context, guest, host, 0);
     assert.deepEqual(displacedAt(100, guest, host), []);
     // That release has the digests of its path and of its real path.
     const paths = [at('second/backup'), join(await realpath(at('volume')), 'backup')];
@@ -107,9 +107,9 @@ for (const [option, optionsFor] of Object.entries(kinds)) {
       await mkdir(at('other'));
       const [host, guest] = backupsAt(at('first', name), at('second', name));
       const others = backupsAt(at('other', name), at('second/sibling'), at('second/missing/sibling'));
-      await look(context, host, host, 0);
+      await refresh(context, host, host, 0);
       await rename(at('first'), at('second'));
-      for (const each of [guest, ...others]) await look(context, each, host, 0);
+      for (const each of [guest, ...others]) await refresh(context, each, host, 0);
       assert.deepEqual(displacedAt(100, guest, host), []);
       for (const other of others) assert.deepEqual(displacedAt(100, other, host), [option]);
     });
@@ -119,15 +119,15 @@ for (const [option, optionsFor] of Object.entries(kinds)) {
     const at = await temporary(context);
     await mkdir(at('first'));
     const [host, guest] = backupsAt(at('first/backup'), at('second/backup'));
-    await look(context, host, host, 0);
+    await refresh(context, host, host, 0);
     await mkdir(at('first/backup'));
-    await look(context, host, host, 20);
+    await refresh(context, host, host, 20);
     await rename(at('first'), at('second'));
-    await look(context, guest, host, 20);
+    await refresh(context, guest, host, 20);
     assert.deepEqual(displacedAt(21, guest, host), []);
     await rename(at('second/backup'), at('moved'));
     await mkdir(at('second/backup'));
-    await look(context, guest, host, 100);
+    await refresh(context, guest, host, 100);
     assert.deepEqual([displacedAt(101, guest, host), displacedAt(161, guest, host)], [[], [option]]);
   });
 }

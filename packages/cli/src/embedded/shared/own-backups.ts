@@ -8,14 +8,14 @@ import { patienceMs, remedyFor } from './capability-warnings.ts';
 import { absolute, digests } from './essential-options.ts';
 import type { BackupTargets, HostState } from './shared-state.ts';
 
-/** A folder can be created, replaced or mounted at any time. Several looks fit into `patienceMs`. */
-const lookIntervalMs = 10_000;
+/** A folder can be created, replaced or mounted at any time. Several refreshes fit into `patienceMs`. */
+const refreshIntervalMs = 10_000;
 
 type Folder = {
   readonly path: string;
   /** The digest of `path`. */
   readonly spelling: readonly string[];
-  /** When to look at the folder again. Infinity during a look. */
+  /** When to refresh the digests of the folder. Infinity during a refresh. */
   dueMs: number;
 };
 
@@ -50,10 +50,10 @@ export class OwnBackups {
     const differing = Object.entries(this.targets).flatMap(([option, own]) =>
       differs(option, own) ? option : [],
     );
-    // A folder may be on a mount that hangs. So nothing waits for a look, and a client looks only if its path differs.
+    // A folder may be on a mount that hangs. So nothing waits for a refresh, and a client makes one only if its path differs.
     for (const [option, folder] of this.#folders)
       if (nowMs >= folder.dueMs && (isSelf || differs(option, folder.spelling)))
-        void this.#look(option, folder, nowMs);
+        void this.#refresh(option, folder, nowMs);
     this.#differingSinceMs = new Map(
       differing.map((each) => [each, this.#differingSinceMs.get(each) ?? nowMs]),
     );
@@ -75,11 +75,11 @@ export class OwnBackups {
   }
 
   /** A process of release 0.9.0 knows a folder only by its two paths, so they stay among the digests. */
-  async #look(option: string, folder: Folder, nowMs: number): Promise<void> {
+  async #refresh(option: string, folder: Folder, nowMs: number): Promise<void> {
     folder.dueMs = Infinity;
     const real = await resolveLinks(folder.path);
     this.targets[option] = [...digests(folder.path, real), ...(await identify(real))];
-    folder.dueMs = nowMs + lookIntervalMs;
+    folder.dueMs = nowMs + refreshIntervalMs;
   }
 }
 
