@@ -86,20 +86,21 @@ describe('a BullMQ producer in an outage', () => {
     });
   }
 
-  for (const options of [{ timeoutMs: 30_000 }, {}]) {
-    it(`names the cause when its time has passed, with the options ${JSON.stringify(options)}`, async () => {
-      await withTestCluster({}, async (cluster) => {
-        const { call } = await startProducer(cluster, 'producer', options);
-        await call(async (queue) => queue.add('job', {}));
-        for (const member of cluster.members) cluster.kill(member);
-        for (const request of [
-          call(async (queue) => queue.count()),
-          call(async (queue) => queue.add('job', {})),
-        ])
-          await assert.rejects(ended(cluster, request), { message: /is not available/ });
+  it('names the last cause if timeoutMs passes during a later request of the call', async () => {
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster, 'producer', { timeoutMs: 60_000 });
+      const cut = atCommit(cluster, `${root}job/`, () => outages['all members are killed'](cluster));
+      await cluster.advance(100);
+      cluster.partition('producer');
+      const adding = call(async (queue) => queue.add('job', {}));
+      await cluster.advance(10_000);
+      cluster.heal();
+      await assert.rejects(ended(cluster, Promise.all([cut, adding])), {
+        outcome: 'unknown',
+        message: /within 60000 ms: .* is not available/,
       });
     });
-  }
+  });
 
   it('rejects when its own timeoutMs has passed', async () => {
     await withTestCluster({}, async (cluster) => {
