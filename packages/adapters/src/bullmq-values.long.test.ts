@@ -206,3 +206,15 @@ test('an upsert repairs a scheduler that release 0.9.0 has made due in the far f
   clock.now += 1_000;
   assert.equal((await claim()).repeatJobKey, 's');
 });
+
+test('extendLock with NaN or null gives a lock of lockDuration', async (context) => {
+  for (const duration of [NaN, null]) {
+    const { name, clock, queue, claim } = open(context, { lockDuration: 5_000 });
+    await queue.add('n', {});
+    const job = await claim();
+    clock.now += 4_000;
+    await job.extendLock('token', slip(duration));
+    const status = JSON.parse((await client.get(`bullmq/bull:${name}/status/1`))?.text() ?? '');
+    assert.equal(status.claim.deadline, clock.now + 5_000);
+  }
+});

@@ -358,6 +358,7 @@ function withProgress(error: unknown, completed: number, all: number): unknown {
   return new QuorateError(error.code, message, {
     outcome: 'unknown',
     completed,
+    hasMemberStopped: error.hasMemberStopped,
     cause: error,
     ...(error.hint !== null && { hint: error.hint }),
   });
