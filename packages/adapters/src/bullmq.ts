@@ -1,6 +1,7 @@
 import { OptionNames } from '@quorate/client/internal';
 import type { IQueueBackend } from 'bullmq';
 import { QuorateBackend } from './bullmq/backend.ts';
+import { Breathers } from './bullmq/background/breathers.ts';
 import { Queues } from './bullmq/queues.ts';
 import { adapterNames, type AdapterOptions, adapterSpellings } from './key-space.ts';
 import { positiveNumber } from './numeric-option.ts';
@@ -47,7 +48,11 @@ export function quorateBackend(options: QuorateBackendOptions): QuorateBackendFa
       ? null
       : Math.min(Math.ceil(positiveNumber('timeoutMs', timeoutMs, 'milliseconds')), 2 ** 31 - 1);
   const timeouts = { totalMs: requestMs ?? 15_000, requestMs };
-  const queues = new Queues(prefix === '' ? client : client.namespace(prefix), timeouts);
+  const queues = new Queues(
+    prefix === '' ? client : client.namespace(prefix),
+    timeouts,
+    Breathers.of(client),
+  );
   return (name, settings, { blocking, withBlockingConnection } = {}) =>
     new QuorateBackend(
       queues,

@@ -1,5 +1,5 @@
 import type { QuorateClient } from '@quorate/client';
-import { Breathers } from './background/breathers.ts';
+import type { Breathers } from './background/breathers.ts';
 import { trimEvents } from './background/events.ts';
 import { FinishChecks } from './background/finish-checks.ts';
 import { applyRetention, type Retention } from './operations/retention.ts';
@@ -27,7 +27,7 @@ const rememberedLanesMax = 64;
 /** What the backends of one factory share: a lane for each busy queue and role, and the cleanups that follow commits. */
 export class Queues {
   readonly client: QuorateClient;
-  readonly breathers: Breathers = new Breathers();
+  readonly breathers: Breathers;
   readonly finishChecks: FinishChecks = new FinishChecks(this);
   readonly #timeouts: ProducerTimeouts;
   readonly #lanes = new Map<string, Lane>();
@@ -35,8 +35,9 @@ export class Queues {
   /** The running cleanups, by queue and then by kind. */
   readonly #cleanups = new Map<string, Map<string, Promise<void>>>();
 
-  constructor(client: QuorateClient, timeouts: ProducerTimeouts) {
+  constructor(client: QuorateClient, timeouts: ProducerTimeouts, breathers: Breathers) {
     this.client = client;
+    this.breathers = breathers;
     this.#timeouts = timeouts;
   }
 

@@ -3,32 +3,39 @@ import { pause } from '../runner/outages.ts';
 /** Other code may block the event loop for ever, so a claim waits no longer than this. */
 const breatherMs = 1_000;
 
+const breathersOf = new WeakMap<object, Breathers>();
+
 /**
  * Jobs that block the event loop back to back leave a check for stalled jobs no time to see the store answer quickly. Such a
- * check asks for breathers, and each claim of the process then waits a moment. That also frees a store that the process hosts.
+ * check asks for a breather after each block, and the claims of the process then wait a moment. That also frees a store that the process hosts.
  */
 export class Breathers {
-  readonly #checks = new Set<object>();
-  readonly #waits = new Set<AbortController>();
-
-  get areWanted(): boolean {
-    return this.#checks.size > 0;
+  /** The factories of one client share an instance. */
+  static of(client: object): Breathers {
+    const breathers = breathersOf.get(client) ?? new Breathers();
+    breathersOf.set(client, breathers);
+    return breathers;
   }
 
-  begin(check: object): void {
+  /** The checks that have asked since the last breather began. */
+  readonly #checks = new Set<object>();
+  #running: Promise<void> | null = null;
+
+  get areWanted(): boolean {
+    return this.#checks.size > 0 || this.#running !== null;
+  }
+
+  ask(check: object): void {
     this.#checks.add(check);
   }
 
   end(check: object): void {
     this.#checks.delete(check);
-    if (!this.areWanted) for (const wait of this.#waits) wait.abort();
   }
 
-  /** Resolves after one breather, or as soon as no check wants it. */
+  /** All claims share one breather. */
   async take(): Promise<void> {
-    const wait = new AbortController();
-    this.#waits.add(wait);
-    await pause(breatherMs, wait.signal);
-    this.#waits.delete(wait);
+    if (this.#running === null) this.#checks.clear();
+    await (this.#running ??= pause(breatherMs).then(() => void (this.#running = null)));
   }
 }

@@ -63,7 +63,7 @@ export class StalledCheck {
       const pauseMs = performance.now();
       await pause(probeIntervalMs, signal);
       const wasBlocked = performance.now() - pauseMs > probeIntervalMs + probeCreditMaxMs;
-      if (wasBlocked && this.#outageMs > startMs) this.#access.breathers.begin(this);
+      if (wasBlocked && this.#outageMs > startMs) this.#access.breathers.ask(this);
     }
     this.#access.breathers.end(this);
   }
@@ -88,6 +88,9 @@ export class StalledCheck {
     );
     const mayFollowOutage = !this.#hasLooked;
     this.#hasLooked = true;
+    // A claim that runs out later than the grace period would have ended may do so only because the store was blocked.
+    const latest = Date.now() + graceMaxMs;
+    const isOverdue = ({ deadline }: Suspect): boolean => deadline < Math.min(Date.now(), latest);
     if (!suspects.some(isOverdue)) return [];
     await this.#timed(this.#access.submit(proveWritable(keys)));
     // A worker that checks more often than the grace period lasts cannot miss an outage, so it need not wait as long.
@@ -128,10 +131,6 @@ export class StalledCheck {
     if (performance.now() - startMs > answerMaxMs) this.#outageMs = performance.now();
     return result;
   }
-}
-
-function isOverdue({ deadline }: Suspect): boolean {
-  return deadline < Date.now();
 }
 
 /** The active jobs, newest first, so that the oldest ends up at the front of the queue. */
