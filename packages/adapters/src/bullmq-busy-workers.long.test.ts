@@ -145,6 +145,21 @@ describe('a BullMQ worker whose round trips take a second', () => {
     });
   }
 
+  it('does not lose its commits to its own renewals if it is alone', async (context) => {
+    const slow = new SlowProcesses(context);
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      await call(async (queue) => queue.addBulk(jobsOf(50)));
+      const options = { ...shortLocks, concurrency: 5, skipStalledCheck: true };
+      const { process, seen } = startWorker(cluster, 'slow', async (job) => job.updateProgress(1), options);
+      await cluster.until(() => seen.active.length > 0);
+      slow.delay(process, 1_000);
+      await cluster.until(() => seen.ended.length === 50, { withinMs: 120_000 });
+      // A claim, a progress and a completion write a job's status. Any further version is a renewal.
+      assert.equal((await cluster.client.get(`${root}status/50`))?.version, 3);
+    });
+  });
+
   it('applies the retention that its completions have left out', async (context) => {
     const slow = new SlowProcesses(context);
     await withTestCluster({}, async (cluster) => {
@@ -163,11 +178,25 @@ describe('a BullMQ worker whose round trips take a second', () => {
   it('lets a job stall whose end has conflicted for ten times lockDuration', async (context) => {
     const slow = new SlowProcesses(context);
     await withTestCluster({}, async (cluster) => {
-      const options = { lockDuration: 8_000, metrics: { maxDataPoints: 10 } };
-      const { holder, quick } = await race(cluster, slow, {}, options);
-      await cluster.advance(80_000);
-      assert.deepEqual([quick.seen.stalled, holder.seen.ended], [[], []]);
-      await cluster.until(() => quick.seen.stalled.length > 0, { withinMs: 120_000 });
+      const { call } = await startProducer(cluster);
+      await call(async (queue) => queue.add('job', {}));
+      const stalled = startChecker(cluster);
+      const options = { lockDuration: 12_000, metrics: { maxDataPoints: 10 }, skipStalledCheck: true };
+      const { process, seen } = startWorker(cluster, 'slow', async () => sleep(1_000), options);
+      await cluster.until(() => seen.active.length > 0);
+      slow.delay(process, 1_000);
+      // These writes take no turns, so the end loses every attempt.
+      const loseFor = async (seconds: number): Promise<void> => {
+        for (let step = 0; step < 2 * seconds && stalled.length === 0; step += 1) {
+          const metrics = { count: step, previousCount: 0, previousTime: 0, end: 0, length: 0 };
+          await cluster.client.put(`${root}metrics/completed`, JSON.stringify(metrics));
+          await cluster.advance(500);
+        }
+      };
+      await loseFor(120);
+      assert.deepEqual([stalled, seen.ended], [[], []]);
+      await loseFor(90);
+      assert.deepEqual(stalled, ['1']);
     });
   });
 });
@@ -210,6 +239,28 @@ describe('a BullMQ job that its program has abandoned', () => {
     });
   }
 
+  it('stalls if its worker only claims jobs, which a queue then completes', async (context) => {
+    const slow = new SlowProcesses(context);
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      await call(async (queue) => queue.addBulk(jobsOf(500)));
+      const stalled = startChecker(cluster);
+      const { program, process, worker } = startWorker(cluster, 'holder', null, shortLocks);
+      const queue = program.queue('q');
+      await program.run(async () => worker.getNextJob('abandoned'));
+      slow.delay(process, 20);
+      for (const token of ['a', 'b', 'c']) {
+        void program.run(async () => {
+          for (let job; (job = await worker.getNextJob(token, { block: false })); )
+            await (await queue.getJob(job.id ?? ''))?.moveToCompleted('', token, false);
+        });
+      }
+      await cluster.until(() => stalled.length > 0);
+      assert.deepEqual(stalled, ['1']);
+      assert.notEqual(await call(async (own) => own.getWaitingCount()), 0);
+    });
+  });
+
   it('is not renewed during further claims if the worker has skipLockRenewal', async (context) => {
     const slow = new SlowProcesses(context);
     await withTestCluster({}, async (cluster) => {
@@ -226,16 +277,76 @@ describe('a BullMQ job that its program has abandoned', () => {
 });
 
 describe("the check for a dead BullMQ worker's jobs", () => {
+  /** Adds jobs, of which a worker claims the first and dies. */
+  async function leaveJob(cluster: TestCluster, count: number): Promise<SimulatedProgram> {
+    const { call, program } = await startProducer(cluster);
+    await call(async (queue) => queue.addBulk(jobsOf(count)));
+    const dead = startWorker(cluster, 'dead', null, shortLocks);
+    await dead.program.run(async () => dead.worker.getNextJob('token'));
+    cluster.kill(dead.process);
+    await cluster.advance(3_000);
+    return program;
+  }
+
+  it('recovers them while the worker of another queue and factory computes in its process', async (context) => {
+    const slow = new SlowProcesses(context);
+    await withTestCluster({}, async (cluster) => {
+      const producer = await leaveJob(cluster, 1);
+      await producer.run(async () => producer.queue('other').addBulk(jobsOf(100)));
+      const { process, seen } = startWorker(cluster, 'living', async () => 'done', {
+        stalledInterval: 2_000,
+      });
+      let computed = 0;
+      const other = new SimulatedProgram(process).worker('other', async () => slow.block(process, 1_500));
+      other.on('completed', () => (computed += 1));
+      await cluster.until(() => seen.stalled.length > 0 || computed > 25);
+      assert.deepEqual(seen.stalled, ['1']);
+    });
+  });
+
+  it('stops pausing claims when its process stops blocking', async (context) => {
+    const slow = new SlowProcesses(context);
+    await withTestCluster({}, async (cluster) => {
+      await leaveJob(cluster, 400);
+      const { process, seen } = startWorker(cluster, 'living', async () => sleep(100), { concurrency: 10 });
+      for (const blockMs of [1_200, 500]) {
+        await cluster.advance(200);
+        await slow.block(process, blockMs);
+      }
+      await cluster.until(() => seen.stalled.length > 0);
+      assert.ok(seen.ended.length > 200, `${seen.ended.length} jobs have run during the check`);
+    });
+  });
+
+  it('takes no job whose claim has run out while the host was blocked', async (context) => {
+    const slow = new SlowProcesses(context);
+    for (const beforeMs of [4_700, 4_850]) {
+      await withTestCluster({ members: 1 }, async (cluster) => {
+        const host = cluster.member('n1');
+        await leaveJob(cluster, 2);
+        const holder = startWorker(cluster, 'holder', async () => sleep(200_000), { skipStalledCheck: true });
+        await cluster.advance(500);
+        const program = new SimulatedProgram(host);
+        const stalled: string[] = [];
+        const checker = program.worker('q', null).on('stalled', (id) => stalled.push(id));
+        void program.run(async () => checker.startStalledCheckTimer());
+        // Most of the grace period passes before the block, and the holder reaches the store a second after the checker.
+        await cluster.advance(beforeMs);
+        cluster.partition(holder.process);
+        await slow.block(host, 32_000);
+        await cluster.advance(1_000);
+        cluster.heal();
+        await cluster.advance(15_000);
+        assert.deepEqual([stalled, holder.seen.active], [['1'], ['2']]);
+      });
+    }
+  });
+
   for (const computeMs of [600, 1_500, 7_000, 20_000]) {
     it(`recovers them while each job of its worker computes for ${computeMs} ms`, async (context) => {
       const slow = new SlowProcesses(context);
       await withTestCluster({}, async (cluster) => {
-        const { call } = await startProducer(cluster);
-        await call(async (queue) => queue.addBulk(jobsOf(100)));
-        const dead = startWorker(cluster, 'dead', null, shortLocks);
-        await dead.program.run(async () => dead.worker.getNextJob('token'));
-        cluster.kill(dead.process);
-        await cluster.advance(3_000);
+        await leaveJob(cluster, 100);
         const { process, seen } = startWorker(cluster, 'living', async () => slow.block(process, computeMs), {
           stalledInterval: 2_000,
         });

@@ -462,7 +462,7 @@ describe('a BullMQ worker with a slow store', () => {
       );
       await cluster.advance(30_000);
       const counts = slow.map(({ mock }) => mock.callCount());
-      assert.deepEqual(counts, [1, 6], 'one claim, with three renewals during it and three after it');
+      assert.deepEqual(counts, [1, 3], 'one claim and three renewals');
       for (const { mock } of slow) mock.restore();
       const rival = startWorker(cluster, 'rival', shortLocks);
       await rival.run(0);

@@ -72,7 +72,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     } catch (error) {
       // `waitUntilFinished` makes this call where a rejection would end the process, whereas a program's own call must reject.
       // Only the stack tells them apart. `QueueEvents` emits the same error.
-      if (caller?.stack?.includes('waitUntilFinished') !== true) throw error;
+      if (caller?.stack?.includes('.waitUntilFinished') !== true) throw error;
     }
   }
 
@@ -142,6 +142,11 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     const advancing = advanceScheduler(this.queue, iterationOf(id, nextOfPattern, jobOptions), producerId);
     // BullMQ makes this call between the claim of a scheduler's job and its start.
     return this.renewals.holdUp(this.submit(advancing));
+  }
+
+  /** BullMQ also makes this call between a claim and the job's start, if the scheduler's id has many colons. */
+  override async isJobScheduler(id: string): Promise<boolean> {
+    return this.renewals.holdUp(super.isJobScheduler(id));
   }
 
   async removeJobScheduler(id: string): Promise<number> {

@@ -7,7 +7,7 @@ import type {
   RetryJobOpts,
 } from 'bullmq';
 import { renewClaims } from './background/renew-claims.ts';
-import { Renewals } from './background/renewals.ts';
+import { type ClaimRequest, Renewals } from './background/renewals.ts';
 import { StalledCheck } from './background/stalled-check.ts';
 import { waitForJob, type WakeUp } from './background/wait-for-job.ts';
 import { briefly, shutdownWaitMs, type TrackedCall } from './connection.ts';
@@ -40,6 +40,7 @@ const promotionStepsMax = 64;
  */
 const notClaimed = Object.freeze(Object.create([])) as [];
 
+type Request = Claimant & ClaimRequest;
 type Moved = { result: Next | []; finishedOn: number };
 type FailureFields = { readonly failedReason?: unknown; readonly stacktrace?: string };
 
@@ -88,7 +89,7 @@ export abstract class WorkingBackend extends ReadingBackend {
       }
     };
     const next = await this.renewals.holdUp(claiming());
-    if (next[0] === null) this.renewals.noteEmptyClaim();
+    if (next[0] === null) this.renewals.noteAllStarted();
     return next;
   }
 
@@ -128,12 +129,12 @@ export abstract class WorkingBackend extends ReadingBackend {
     options: MoveToDelayedOpts = {},
   ): Promise<Next | []> {
     const changes = failureOf(options.fieldsToUpdate);
-    const next = this.#nextClaimant(token, options.fetchNext);
-    const startMs = performance.now();
+    const request = options.fetchNext ? this.#claimant(token) : null;
+    const next = this.#nextClaimant(request);
     const following = await this.#end(id, token, (held) =>
       delayJob(held, { from, delay }, { changes, countsAttempt: !options.skipAttempt, next }),
     );
-    return this.#handOver(following, token, options.fetchNext, startMs);
+    return this.#handOver(following, request);
   }
 
   async retryJob(id: string, isFirst: boolean, token = '0', options: RetryJobOpts = {}): Promise<void> {
@@ -157,9 +158,8 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   async extendLocks(ids: string[], tokens: string[], duration: number): Promise<string[]> {
-    const lock = { durationMs: optionOf(duration) ?? this.renewals.lockDuration, keepsLater: false };
-    const renewals = ids.map((id, index) => ({ id: textOf(id), token: tokens[index] ?? '', ...lock }));
-    return this.track({ result: this.renewals.extend(renewals) });
+    const durationMs = optionOf(duration) ?? this.renewals.lockDuration;
+    return this.track({ result: this.renewals.extend(ids.map(textOf), tokens, durationMs) });
   }
 
   async updateProgress(id: string, progress: JobProgress): Promise<void> {
@@ -188,11 +188,10 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   /** Resolves to null if the claim must be repeated. */
-  async #claimStep(claimant: Claimant, mustDecide: boolean, signal: AbortSignal): Promise<Next | null> {
-    const startMs = performance.now();
+  async #claimStep(claimant: Request, mustDecide: boolean, signal: AbortSignal): Promise<Next | null> {
     const next = await this.#claim(claimant, mustDecide, signal);
     // During a shutdown, a renewal could wait through another outage.
-    return next && this.#keep(next, claimant.token, startMs, !signal.aborted);
+    return next && this.#keep(next, claimant, !signal.aborted);
   }
 
   /** Resolves to null soon after the signal is aborted. If the claim succeeds after that, its job is put back. */
@@ -232,7 +231,7 @@ export abstract class WorkingBackend extends ReadingBackend {
   ): Promise<Moved> {
     const ofWorker = this.settings[outcome.state === 'failed' ? 'removeOnFail' : 'removeOnComplete'];
     const retention = retentionOf(keep, ofWorker);
-    const startMs = performance.now();
+    const request = fetchesNext ? this.#claimant(token) : null;
     const { next, finishedOn, hasExcess } = await this.#end(job.id ?? '', token, (held) =>
       finishJob({
         ...held,
@@ -240,11 +239,11 @@ export abstract class WorkingBackend extends ReadingBackend {
         retention,
         attemptsMax: job.opts.attempts ?? 0,
         metricsMinutes: metricsMinutesOf(this.settings.metrics),
-        next: this.#nextClaimant(token, fetchesNext),
+        next: this.#nextClaimant(request),
       }),
     );
     if (hasExcess) this.queues.finishRetention(this.queue, outcome.state, retention, this.ended);
-    return { result: await this.#handOver(next, token, fetchesNext, startMs), finishedOn };
+    return { result: await this.#handOver(next, request), finishedOn };
   }
 
   /** Commits an operation that ends a claim. */
@@ -255,43 +254,44 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   /** The answer of an end about the next job. */
-  async #handOver(
-    following: Following,
-    token: string,
-    fetchesNext: boolean | undefined,
-    startMs: number,
-  ): Promise<Next | []> {
+  async #handOver(following: Following, request: Request | null): Promise<Next | []> {
     const { signal } = this.#blocking;
-    if (following === 'not-asked') return fetchesNext && !signal.aborted ? notClaimed : [];
+    if (request === null) return [];
+    if (following === 'not-asked') return signal.aborted ? [] : notClaimed;
     if (following !== 'undecided' && following.length === 0) return following;
     // The end has committed, so it must not reject. The worker's next claim meets a lasting error again, and reports it.
     const [next] = await Promise.allSettled([
       following === 'undecided'
-        ? this.#claimStep(this.#claimant(token), false, signal)
-        : this.#keep(following, token, startMs, true),
+        ? this.#claimStep(this.#claimant(request.token), false, signal)
+        : this.#keep(following, request, true),
     ]);
     return (next.status === 'fulfilled' && next.value) || notClaimed;
   }
 
   /** Passes a claim to the renewals. Resolves to null if its job has been lost already. */
-  async #keep(next: Next, token: string, startMs: number, mayWait: boolean): Promise<Next | null> {
-    if (next[0] === null || token === '0') return next;
-    return (await this.renewals.add(next[0].id, token, startMs, mayWait)) ? next : null;
+  async #keep(next: Next, request: Request, mayWait: boolean): Promise<Next | null> {
+    if (next[0] === null || request.token === '0') return next;
+    return (await this.renewals.add(next[0].id, request, mayWait)) ? next : null;
   }
 
   #held(id: string, token: string): Held {
     return { queue: this.queue, id: textOf(id), token };
   }
 
-  #claimant(token: string, name = this.settings.name): Claimant {
-    return { token, name, lockDuration: this.renewals.lockDuration, limiter: this.settings.limiter };
+  #claimant(token: string, name = this.settings.name): Request {
+    return {
+      token,
+      name,
+      lockDuration: this.renewals.claimMs,
+      limiter: this.settings.limiter,
+      sinceMs: performance.now(),
+    };
   }
 
-  #nextClaimant(token: string, fetchesNext: boolean | undefined): NextClaimant {
+  #nextClaimant(request: Request | null): NextClaimant {
     const { signal } = this.#blocking;
     const { breathers } = this.queues;
-    return (tx) =>
-      fetchesNext && !signal.aborted && !tx.isStarving && !breathers.areWanted ? this.#claimant(token) : null;
+    return (tx) => (signal.aborted || tx.isStarving || breathers.areWanted ? null : request);
   }
 }
 

@@ -3,18 +3,35 @@ import type { Conflicts } from '../runner/starvation.ts';
 import type { Renewal } from './renew-claims.ts';
 
 /** A program that fetches jobs by hand may never end some of them, so the oldest claims are forgotten. */
-const claimsMax = 100_000;
+const claimsMax = 10_000;
 /** A renewal that has waited through an outage is repeated, but a store that is always slow must not hold a worker for ever. */
 const lateRenewalsMax = 3;
 /** An end that has conflicted for so many times `lockDuration` may never commit, so its job is left to stall. */
 const conflictingLocksMax = 10;
+/**
+ * A renewal makes the worker's own commit for that job conflict, and a commit takes as long as three renewals. So if renewals are
+ * slow, as in a process that computes, a claim lasts for this many of them. Several commits then fit between two renewals.
+ */
+const renewalsPerClaim = 24;
+const slowRenewalMs = 250;
+const stretchedMaxMs = 600_000;
 
 /** Renews claims, and resolves to whether each is still held. */
 export type Renewer = { renew(renewals: readonly Renewal[]): Promise<boolean[]> };
 
+/** Without `durationMs`, a renewal is for `claimMs`. */
+type Wish = Omit<Renewal, 'durationMs'> & { readonly durationMs?: number };
+
 export type RenewalSettings = {
   readonly lockDuration?: number | undefined;
   readonly skipLockRenewal?: boolean | undefined;
+};
+
+/** `sinceMs` is when the claim was requested, by `performance.now()`. */
+export type ClaimRequest = {
+  readonly token: string;
+  readonly lockDuration: number;
+  readonly sinceMs: number;
 };
 
 type Claim = {
@@ -51,6 +68,8 @@ export class Renewals {
   #followsLateCall = false;
   #isWatching = false;
   #isRenewing = false;
+  /** How long the last two renewals have taken. The shorter time counts, because an outage delays only one. */
+  #latenciesMs = [0, 0];
 
   /** `closed` ends the renewals that nobody has asked for. */
   constructor(renewer: Renewer, settings: RenewalSettings, closed: AbortSignal) {
@@ -63,28 +82,40 @@ export class Renewals {
     return this.#settings.lockDuration ?? 30_000;
   }
 
+  /** For how long the worker claims and renews jobs now. */
+  get claimMs(): number {
+    const latencyMs = Math.min(...this.#latenciesMs);
+    if (latencyMs < slowRenewalMs || this.#settings.skipLockRenewal) return this.lockDuration;
+    return Math.max(this.lockDuration, Math.min(Math.ceil(renewalsPerClaim * latencyMs), stretchedMaxMs));
+  }
+
   /**
-   * Takes on a claim that was requested at `sinceMs`. If its answer has waited through an outage, its deadline is old, so with
+   * Takes on a new claim. If its answer has waited through an outage, its deadline is old, so with
    * `mayWait` this renews it first. Resolves to false if the job has been lost meanwhile.
    */
-  async add(id: string, token: string, sinceMs: number, mayWait: boolean): Promise<boolean> {
-    const durationMs = this.lockDuration;
+  async add(
+    id: string,
+    { token, lockDuration: durationMs, sinceMs }: ClaimRequest,
+    mayWait: boolean,
+  ): Promise<boolean> {
     this.#claims.delete(id);
     this.#claims.set(id, { id, token, number: ++this.#claimCount, sinceMs, durationMs, end: null });
     if (this.#claims.size > claimsMax) this.#claims.delete(this.#claims.keys().next().value as string);
+    // Short jobs need no renewal that would show that the process is quick again.
+    if (performance.now() - sinceMs < slowRenewalMs) this.#latenciesMs[1] = 0;
     if (!this.#isWatching && !this.#settings.skipLockRenewal) void this.#watch();
     if (!mayWait || !isLate(sinceMs, durationMs)) return true;
-    return (await this.#renew([{ id, token, durationMs, keepsLater: false }]))[0] === true;
+    return (await this.#renew([{ id, token, keepsLater: false }]))[0] === true;
   }
 
   /** When a claim finds no job, BullMQ starts all jobs that it has. */
-  noteEmptyClaim(): void {
+  noteAllStarted(): void {
     this.#started = this.#claimCount;
   }
 
   /** BullMQ's next renewal after an outage could come later than the check for stalled jobs, so a late call is followed by renewals. */
   noteCall(startMs: number): void {
-    if (!this.#isWatching || !isLate(startMs, this.lockDuration)) return;
+    if (!this.#isWatching || !isLate(startMs, this.claimMs)) return;
     this.#followsLateCall = true;
     void this.#renewDue();
   }
@@ -101,11 +132,21 @@ export class Renewals {
   }
 
   /** The renewals that BullMQ or the program asks for. Resolves to the ids of the jobs that have been lost. */
-  async extend(renewals: readonly Renewal[]): Promise<string[]> {
-    const claims = renewals.map(({ id, token }) => this.#noteStarted(id, token));
-    const held = await this.holdUp(this.#renew(renewals));
+  async extend(ids: readonly string[], tokens: readonly string[], durationMs: number): Promise<string[]> {
+    const claims = ids.map((id, index) => this.#noteStarted(id, tokens[index]));
+    const isUsual = durationMs === this.lockDuration;
+    const isStretched = (claim: Claim | undefined): boolean =>
+      claim !== undefined && Math.min(claim.durationMs, this.claimMs) > durationMs && !this.#isLate(claim);
+    if (isUsual && claims.every(isStretched)) return [];
+    const wishes = ids.map((id, index) => ({
+      id,
+      token: tokens[index] ?? '',
+      keepsLater: false,
+      ...(!isUsual && { durationMs }),
+    }));
+    const held = await this.holdUp(this.#renew(wishes));
     // A job's own end can overtake its renewal, and that is no loss.
-    return renewals.filter((_, index) => !held[index] && !claims[index]?.end).map(({ id }) => id);
+    return ids.filter((_, index) => !held[index] && !claims[index]?.end);
   }
 
   /** Keeps a claim until the operation that ends it has committed. That operation resolves to false if the job stays active. */
@@ -147,6 +188,8 @@ export class Renewals {
     this.#isWatching = true;
     while (this.#claims.size > 0 && !this.#closed.aborted) {
       await sleep(Math.min(Math.max(this.lockDuration / 8, 100), 5_000), undefined, { ref: false });
+      // Between two claims of one series, no timer fires.
+      if (this.#holdUps.size === 0) this.noteAllStarted();
       await this.#renewDue();
     }
     this.#isWatching = false;
@@ -165,34 +208,40 @@ export class Renewals {
     this.#isRenewing = false;
   }
 
-  #due(): Renewal[] {
-    const { lockDuration } = this;
+  #due(): Wish[] {
+    const { lockDuration, claimMs } = this;
     const [holdUp] = this.#holdUps;
     const heldUpMs = holdUp === undefined ? 0 : performance.now() - holdUp.sinceMs;
     const wantsAll = this.#followsLateCall || heldUpMs > lockDuration / 8;
-    const limitMs = conflictingLocksMax * lockDuration;
-    const isWanted = ({ number, end }: Claim): boolean =>
-      end === null ? wantsAll || (holdUp !== undefined && number > this.#started) : end.lostMs < limitMs;
-    const due = [...this.#claims.values()].filter(
-      (claim) => isWanted(claim) && isLate(claim.sinceMs, claim.durationMs),
+    const wanted = [...this.#claims.values()].filter(({ number, end }) =>
+      end === null
+        ? wantsAll || (holdUp !== undefined && number > this.#started)
+        : end.lostMs < conflictingLocksMax * lockDuration,
     );
-    return due.map(({ id, token, end }) => {
-      // A renewal makes the end's attempt conflict, so leave time for two attempts until the next renewal.
-      const attemptsMs = end?.count ? Math.min((4 * end.lostMs) / end.count, limitMs) : 0;
-      return { id, token, durationMs: Math.max(lockDuration, Math.ceil(attemptsMs)), keepsLater: true };
-    });
+    const late = wanted.filter((claim) => this.#isLate(claim));
+    // Stretched claims are renewed together, which spoils only one commit.
+    const due = late.length > 0 && claimMs > lockDuration ? wanted : late;
+    return due.map(({ id, token }) => ({ id, token, keepsLater: true }));
   }
 
-  async #renew(renewals: readonly Renewal[], attempt = 1): Promise<boolean[]> {
-    if (renewals.length === 0) return [];
+  #isLate({ sinceMs, durationMs }: Claim): boolean {
+    return isLate(sinceMs, Math.min(durationMs, this.claimMs));
+  }
+
+  async #renew(wishes: readonly Wish[], attempt = 1): Promise<boolean[]> {
+    if (wishes.length === 0) return [];
     const sinceMs = performance.now();
+    const renewals = wishes.map((wish) => ({ durationMs: this.claimMs, ...wish }));
     const claims = renewals.map(({ id, token, durationMs }) => {
       const claim = this.#find(id, token);
       return claim && Object.assign(claim, { sinceMs, durationMs });
     });
     const held = await this.#renewer.renew(renewals);
+    this.#latenciesMs = [...this.#latenciesMs.slice(1), performance.now() - sinceMs];
     for (const [index, claim] of claims.entries()) if (!held[index]) this.#forget(claim);
-    const late = renewals.filter(({ durationMs }, index) => held[index] && isLate(sinceMs, durationMs));
+    const late = wishes.filter(
+      (_, index) => held[index] && isLate(sinceMs, (renewals[index] as Renewal).durationMs),
+    );
     // If only the repeated renewal fails, the job's own end has usually come in between.
     if (attempt < lateRenewalsMax) await this.#renew(late, attempt + 1);
     return held;

@@ -68,7 +68,7 @@ export function finishJob(finish: Finish): Operation<Finished> {
       await Promise.allSettled([
         queue.load(id).then(async (job) => job && prefetchParent(job)),
         claimant && prefetchClaim(queue, claimant, nextRank),
-        tx.isStarving || prefetchRetention(queue, state, retention, nextRank),
+        prefetchRetention(queue, state, retention, nextRank),
         metricsMinutes !== 0 && tx.get(queue.keys.metrics(state)),
       ]);
     },
@@ -111,7 +111,7 @@ async function end(job: Job, { state, token, changes, retention, attemptsMax }: 
     const finishedOn = queue.tx.now;
     const cleared = { claim: undefined, ...(state === 'failed' && { deferredFailure: undefined }) };
     queue.update(job, { ...changes, ...cleared, state, order: digits(finishedOn), finishedOn, attemptsMade });
-    hasExcess = queue.tx.isStarving || (await removeExcess(queue, state, retention));
+    hasExcess = await removeExcess(queue, state, retention);
   }
   const detail = state === 'completed' ? { returnvalue: [returnvalue] as const } : { failedReason };
   queue.emit(state, { jobId: id, ...detail, prev: 'active' });

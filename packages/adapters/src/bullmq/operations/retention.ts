@@ -16,7 +16,7 @@ export async function prefetchRetention(
   nextRank: NextRank,
 ): Promise<void> {
   const rank = nextRank(state);
-  if (count === 0 || (count < 0 && age === undefined)) return;
+  if (count === 0 || (count < 0 && age === undefined) || queue.tx.isStarving) return;
   const stored = count > 0 ? await queue.tx.count(queue.keys.index(state)) : 0;
   const excess = count > 0 ? stored + rank + 1 - count : 0;
   // Do not read more of the index than `removeExcess` will, or this commit conflicts with other workers' for nothing.
@@ -34,6 +34,7 @@ export async function removeExcess(
   const { count = -1, age, limit = Infinity } = retention;
   const { tx } = queue;
   if (count <= 0 && age === undefined) return false;
+  if (tx.isStarving) return true;
   const excess = count > 0 ? (await tx.count(queue.keys.index(state))) - count : 0;
   const oldest = age === undefined ? -Infinity : tx.now - age * 1_000;
   const entries: string[] = [];

@@ -2,7 +2,7 @@
 const starvingConflictsMin = 3;
 const starvingMinMs = 5_000;
 
-/** The attempts that one call has lost to other writers. Outages and the wait in the lane do not count. */
+/** The attempts that one call has lost to other writers. The wait in the lane does not count, nor does an attempt that an outage has ended. */
 export type Conflicts = {
   count: number;
   lostMs: number;
