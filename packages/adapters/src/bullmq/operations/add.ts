@@ -3,7 +3,7 @@ import { optionOf, textOf } from '../store/given.ts';
 import { QueueKeys, type Status } from '../store/layout.ts';
 import { copyOf } from '../store/options.ts';
 import type { Operation, QueueTransaction } from '../store/queue-transaction.ts';
-import { deduplicate } from './deduplication.ts';
+import { deduplicate, holderIn } from './deduplication.ts';
 import { enqueue, type NewJob } from './enqueue.ts';
 import { type Job, JobTable, keyOf, parentKeyOf } from './job-table.ts';
 import { childKey, parentOf, putChild, releaseIfReady } from './parents.ts';
@@ -88,8 +88,16 @@ async function prefetch(tx: QueueTransaction, additions: readonly Addition[]): P
     if (relations?.deduplicationId !== undefined) keys.add(queue.deduplication(relations.deduplicationId));
   }
   await Promise.allSettled(Array.from(keys, async (key) => tx.peek(key)));
+  // The estimate of a single add does not cover these further reads.
+  const bulk = additions.length > 1 ? additions : [];
+  // What `deduplicate` reads of the job that has the id already.
+  const deduplicating = bulk.map(async ({ queue, relations }) => {
+    const id = relations?.deduplicationId;
+    const holder = id === undefined ? null : holderIn(await tx.peek(queue.deduplication(id)), tx.now);
+    if (holder !== null) await new JobTable(tx, queue).load(holder.jobId, 'peek');
+  });
   // What `adopt` reads of a child that exists already.
-  const adopting = (additions.length > 1 ? additions : []).map(async ({ queue, id, relations }) => {
+  const adopting = bulk.map(async ({ queue, id, relations }) => {
     const link = relations?.parent;
     if (id === undefined || link === undefined || (await tx.peek(queue.job(id))) === null) return;
     const parentKeys = new QueueKeys(link.queueKey);
@@ -98,7 +106,7 @@ async function prefetch(tx: QueueTransaction, additions: readonly Addition[]): P
     );
     await Promise.allSettled([queue.status(id), ...asChild].map(async (key) => tx.peek(key)));
   });
-  await Promise.allSettled(adopting);
+  await Promise.allSettled([...deduplicating, ...adopting]);
 }
 
 async function add(queue: JobTable, addition: Addition, parents: Parents): Promise<string> {
