@@ -13,6 +13,9 @@ import type { Operation } from './store/queue-transaction.ts';
 /** How long a shutdown waits for a request that may only be slow. */
 export const shutdownWaitMs = 1_000;
 
+/** A job can have more than a MiB, so one request reads only eight. */
+const batchKeysMax = 16;
+
 /** What the backend reads from the options of a queue or worker. A worker can change some of them while it runs. */
 export type QueueSettings = Partial<Omit<WorkerOptions, 'connection'>>;
 
@@ -43,6 +46,8 @@ export abstract class Connection extends EventEmitter {
   readonly #ending = new AbortController();
   /** The calls that have not ended, each with the function that gives it up. */
   readonly #calls = new Map<Promise<unknown>, () => void>();
+  /** The keys that the next request of `readKeys` will read. */
+  #wanted: { readonly keys: string[]; readonly texts: Promise<(string | null)[]> } | null = null;
   #registration: Promise<Registration | null> | null = null;
 
   constructor(queues: Queues, name: string, settings: QueueSettings, role: Role) {
@@ -140,10 +145,24 @@ export abstract class Connection extends EventEmitter {
     }
   }
 
-  /** Runs a query after all earlier operations. */
-  protected async read<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result> {
+  /** Runs a query after all earlier operations. `weight` is the number of keys of a batch. */
+  protected async read<Result>(query: (reader: QueueReader) => Promise<Result>, weight = 1): Promise<Result> {
     await this.queues.settled(this.queue, this.role);
-    return this.outsideLane(query);
+    return this.queues.readGates[this.role].run(weight, async () => this.outsideLane(query));
+  }
+
+  /** Reads keys at one revision. Calls that are made together share requests, as those for the jobs of a list do. */
+  protected async readKeys(...keys: readonly string[]): Promise<(string | null)[]> {
+    if (this.#wanted === null || this.#wanted.keys.length + keys.length > batchKeysMax) {
+      const all: string[] = [];
+      const texts = Promise.resolve().then(async () => {
+        this.#wanted = null;
+        return this.read(async (reader) => reader.texts(all), all.length);
+      });
+      this.#wanted = { keys: all, texts };
+    }
+    const end = this.#wanted.keys.push(...keys);
+    return (await this.#wanted.texts).slice(end - keys.length, end);
   }
 
   /** Runs requests at once, within a producer's time or through a worker's outages. */

@@ -1,5 +1,5 @@
 // The getters that need more than one key.
-import type { DependenciesOpts, IQueueBackend, JobJson } from 'bullmq';
+import type { DependenciesOpts, IQueueBackend } from 'bullmq';
 import { isLocked, toJobJson } from './operations/job-table.ts';
 import type { ChildRecord } from './operations/parents.ts';
 import { numberOf } from './store/given.ts';
@@ -16,7 +16,10 @@ import {
   type State,
   states,
 } from './store/layout.ts';
-import { allRanks, boundsOf, type QueueReader, type Ranks } from './store/queue-reader.ts';
+import type { QueueReader } from './store/queue-reader.ts';
+import { allRanks, boundsOf, type Ranks, slice } from './store/slices.ts';
+
+const countsAtOnceMax = 32;
 
 type Answer<Method extends 'getDependencies' | 'paginate' | 'getMetrics'> = Awaited<
   ReturnType<IQueueBackend[Method]>
@@ -56,13 +59,17 @@ export async function countByPriority(reader: QueueReader, priorities: readonly 
   const { keys } = reader;
   const revision = await reader.revision();
   const keyOf = (priority: number): string => keys.index('prioritized') + priorityDigits(priority);
-  return Promise.all(
-    priorities.map(numberOf).map(async (priority) => {
-      if (priority === 0) return reader.count({ prefix: keys.index('waiting') }, revision);
-      const [from, to] = [keyOf(priority), keyOf(priority + 1)];
-      return from === to ? 0 : reader.count({ from, to }, revision);
-    }),
-  );
+  const countOf = async (priority: number): Promise<number> => {
+    if (priority === 0) return reader.count({ prefix: keys.index('waiting') }, revision);
+    const [from, to] = [keyOf(priority), keyOf(priority + 1)];
+    return from === to ? 0 : reader.count({ from, to }, revision);
+  };
+  const counts: number[] = [];
+  while (counts.length < priorities.length) {
+    const part = priorities.slice(counts.length, counts.length + countsAtOnceMax);
+    counts.push(...(await Promise.all(part.map(numberOf).map(countOf))));
+  }
+  return counts;
 }
 
 export async function jobIds(reader: QueueReader, type: string, ranks: Ranks): Promise<string[]> {
@@ -70,18 +77,9 @@ export async function jobIds(reader: QueueReader, type: string, ranks: Ranks): P
   const ids =
     prefix === null
       ? []
-      : (await reader.slice(prefix, ranks, true)).entries.map((entry) => nameIn(entry.keyText()));
+      : (await slice(reader, prefix, ranks, true)).entries.map((entry) => nameIn(entry.keyText()));
   // These are lists in Redis, whose ascending ranges BullMQ reverses.
   return ranks.isAscending && ['wait', 'waiting', 'active'].includes(type) ? ids.reverse() : ids;
-}
-
-export async function jobJson(
-  reader: QueueReader,
-  id: string,
-  keys?: QueueKeys,
-): Promise<JobJson | undefined> {
-  const job = await reader.job(id, keys);
-  return job === null ? undefined : toJobJson(id, job.content, job.status);
 }
 
 /** Some children of one kind, by BullMQ's keys for them, and the number of all of that kind. */
@@ -91,7 +89,7 @@ export async function children(
   kind: ChildKind,
   ranks: Ranks = allRanks,
 ): Promise<{ found: (readonly [string, ChildRecord])[]; count: number }> {
-  const { entries, count } = await reader.slice(reader.keys.child(id, kind), ranks, false);
+  const { entries, count } = await slice(reader, reader.keys.child(id, kind), ranks, false);
   return {
     found: entries.map((entry) => [nameIn(entry.keyText()), JSON.parse(entry.text())] as const),
     count,
@@ -135,14 +133,17 @@ export async function paginate(
   const id = key.slice(reader.keys.name.length + 1, colon);
   const isProcessed = key.slice(colon + 1) === 'processed';
   const { found, count } = await children(reader, id, isProcessed ? 'processed' : 'unprocessed', ranks);
-  const jobs = withJobs
-    ? found.map(async ([, child]) => jobJson(reader, child.id, new QueueKeys(child.queue)))
+  const names = withJobs
+    ? found.map(([, child]) => ({ keys: new QueueKeys(child.queue), id: child.id }))
     : [];
+  const jobs = await reader.jobs(names);
   return {
     cursor: '0',
     items: found.map(([child, { value }]) => (isProcessed ? { id: child, v: value } : { id: child })),
     total: count,
-    jobs: (await Promise.all(jobs)).filter((job) => job !== undefined),
+    jobs: jobs.flatMap((job, index) =>
+      job ? toJobJson(names[index]?.id ?? '', job.content, job.status) : [],
+    ),
   };
 }
 
@@ -161,9 +162,7 @@ export async function* unprocessedTree(
     const names = page
       .map((entry) => JSON.parse(entry.text()) as ChildRecord)
       .map(({ queue, id }) => ({ keys: new QueueKeys(queue), id }));
-    const jobs = await read(async (reader) =>
-      Promise.all(names.map(async ({ keys, id }) => reader.job(id, keys))),
-    );
+    const jobs = await read(async (reader) => reader.jobs(names));
     for (const [index, name] of names.entries()) {
       const status = jobs[index]?.status;
       visited.add(`${name.keys.name}:${name.id}`);

@@ -9,6 +9,7 @@ import { type Call, Lane } from './runner/lane.ts';
 import { isPassing, type ProducerTimeouts, withinTime } from './runner/outages.ts';
 import { RangeBounds } from './runner/range-bounds.ts';
 import { ReadCache } from './runner/read-cache.ts';
+import { ReadGate } from './runner/read-gate.ts';
 import { RecentMap } from './runner/recent-map.ts';
 import type { FinishedState, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
@@ -29,6 +30,8 @@ export class Queues {
   readonly client: QuorateClient;
   readonly breathers: Breathers;
   readonly finishChecks: FinishChecks = new FinishChecks(this);
+  /** The queries of workers wait through outages, so they must not hold up those of producers. */
+  readonly readGates: Readonly<Record<Role, ReadGate>> = { producer: new ReadGate(), worker: new ReadGate() };
   readonly #timeouts: ProducerTimeouts;
   readonly #lanes = new Map<string, Lane>();
   readonly #memories = new RecentMap<LaneMemory>(rememberedLanesMax);

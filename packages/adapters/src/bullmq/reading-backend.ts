@@ -2,6 +2,7 @@ import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from
 import { type ClientRecord, Connection } from './connection.ts';
 import { concurrencyOf, limitedFor } from './operations/claim.ts';
 import { holderIn } from './operations/deduplication.ts';
+import { toJobJson } from './operations/job-table.ts';
 import * as queries from './queries.ts';
 import { numberOf } from './store/given.ts';
 import {
@@ -13,14 +14,17 @@ import {
   type Scheduler,
   type Status,
 } from './store/layout.ts';
+import { type StoredJob, storedJob } from './store/queue-reader.ts';
+import { fromJson } from './store/queue-transaction.ts';
 import { convertScheduler } from './store/records.ts';
+import { slice } from './store/slices.ts';
 
 type Answer<Method extends 'getDependencies' | 'paginate' | 'getMetrics'> = ReturnType<IQueueBackend[Method]>;
 
 /** The methods of BullMQ's backend that only read. `IQueueBackend` has their contracts. */
 export abstract class ReadingBackend extends Connection {
   async getState(id: string): Promise<JobState | 'unknown'> {
-    return (await this.read(async (reader) => reader.status(id)))?.state ?? 'unknown';
+    return (await this.#status(id))?.state ?? 'unknown';
   }
 
   async isJobInState(type: string, id: string): Promise<boolean> {
@@ -34,7 +38,7 @@ export abstract class ReadingBackend extends Connection {
    * and gives any other error as an answer with which the wait rejects.
    */
   async isFinished(id: string, withOutcome = false): Promise<number | [number, string]> {
-    if (!withOutcome) return this.#outcomeOf(id, await this.read(async (reader) => reader.status(id)))[0];
+    if (!withOutcome) return this.#outcomeOf(id, await this.#status(id))[0];
     const { queues, queue, role, ownerEnded: closed } = this;
     try {
       const earlier = queues.settled(queue, role);
@@ -52,11 +56,12 @@ export abstract class ReadingBackend extends Connection {
   }
 
   async getJobData(id: string): Promise<JobJson | undefined> {
-    return this.read(async (reader) => queries.jobJson(reader, id));
+    const job = await this.#job(id);
+    return job === null ? undefined : toJobJson(id, job.content, job.status);
   }
 
   async getDeduplicationJobId(id: string): Promise<string | null> {
-    const text = await this.read(async (reader) => reader.text(this.queue.deduplication(id)));
+    const [text = null] = await this.readKeys(this.queue.deduplication(id));
     return holderIn(text, Date.now())?.jobId ?? null;
   }
 
@@ -67,7 +72,7 @@ export abstract class ReadingBackend extends Connection {
     isAscending: boolean,
   ): Promise<{ logs: string[]; count: number }> {
     const { entries, count } = await this.read(async (reader) =>
-      reader.slice(this.queue.log(id), { start, end, isAscending }, false),
+      slice(reader, this.queue.log(id), { start, end, isAscending }, false),
     );
     return { logs: entries.map((entry) => entry.text()), count };
   }
@@ -181,13 +186,23 @@ export abstract class ReadingBackend extends Connection {
 
   async getJobSchedulersRange(start: number, end: number, isAscending: boolean): Promise<string[]> {
     const { entries } = await this.read(async (reader) =>
-      reader.slice(this.queue.schedule(), { start, end, isAscending }, true),
+      slice(reader, this.queue.schedule(), { start, end, isAscending }, true),
     );
     return entries.flatMap((entry) => [nameIn(entry.keyText()), String(numberIn(entry.keyText()))]);
   }
 
   async getJobSchedulersCount(): Promise<number> {
     return this.read(async (reader) => reader.count({ prefix: this.queue.schedule() }));
+  }
+
+  async #job(id: string): Promise<StoredJob | null> {
+    const [record = null, status = null] = await this.readKeys(this.queue.job(id), this.queue.status(id));
+    return storedJob(record, status);
+  }
+
+  async #status(id: string): Promise<Status | null> {
+    const [text = null] = await this.readKeys(this.queue.status(id));
+    return fromJson<Status>(text) ?? (await this.#job(id))?.status ?? null;
   }
 
   #outcomeOf(id: string, status: Status | null): [number, string] {
@@ -197,7 +212,8 @@ export abstract class ReadingBackend extends Connection {
   }
 
   async #scheduler(id: string): Promise<Scheduler | null> {
-    const stored = await this.read(async (reader) => reader.json<Scheduler>(this.queue.scheduler(id)));
+    const [text = null] = await this.readKeys(this.queue.scheduler(id));
+    const stored = fromJson<Scheduler>(text);
     return stored && convertScheduler(stored);
   }
 }

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as immediate } from 'node:timers/promises';
+import { QuorateError } from '@quorate/client';
+import { ReadGate } from './read-gate.ts';
+
+/** Queries of which two fill the gate, and which the test ends by hand. */
+function start(count: number, gate = new ReadGate()) {
+  const running: PromiseWithResolvers<number>[] = [];
+  const query = async () => {
+    const result = Promise.withResolvers<number>();
+    running.push(result);
+    return result.promise;
+  };
+  const outcomes = Promise.allSettled(Array.from({ length: count }, async () => gate.run(128, query)));
+  return { gate, running, outcomes };
+}
+
+test('queries beyond the weight wait in order, also for one that fails', async () => {
+  const { running, outcomes } = start(4);
+  await immediate();
+  assert.equal(running.length, 2);
+  running[0]?.reject(new Error('damaged'));
+  await immediate();
+  assert.equal(running.length, 3);
+  for (const index of [1, 2, 3]) {
+    running[index]?.resolve(index);
+    await immediate();
+  }
+  assert.deepEqual(
+    (await outcomes).map((outcome) => (outcome.status === 'fulfilled' ? outcome.value : 'failed')),
+    ['failed', 1, 2, 3],
+  );
+});
+
+test('an outage rejects the queries that have waited through it, but no later ones', async () => {
+  const { gate, running, outcomes } = start(100);
+  await immediate();
+  const later = start(1, gate);
+  for (const query of running) query.reject(new QuorateError('deadline-exceeded', 'no answer'));
+  assert.equal((await outcomes).filter(({ status }) => status === 'rejected').length, 100);
+  await immediate();
+  assert.deepEqual([running.length, later.running.length], [2, 1]);
+});
