@@ -29,7 +29,7 @@ const bundledPackages: ReadonlySet<string> = new Set(['console']);
 
 /** What the tests of a package may import in addition. */
 const testArrows: Readonly<Record<string, readonly string[]>> = {
-  adapters: ['raft'],
+  adapters: ['raft', 'simulator'],
   backup: ['certificates'],
   client: ['certificates', 'api', 'replica'],
 };

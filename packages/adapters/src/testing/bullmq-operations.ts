@@ -24,20 +24,22 @@ export function flowOf(queueName: string, childQueues: readonly string[], count:
   return { name: 'parent', queueName, children };
 }
 
-/** The calls that write to the queue `q`, small and large. Call them inside `program.run`. */
-export function writesOf(program: SimulatedProgram): Record<string, Use> {
+const direct =
+  (call: () => Promise<unknown>): Use =>
+  async () =>
+    call;
+const on =
+  (prepare: () => Promise<SimulatedJob>, call: (job: SimulatedJob) => Promise<unknown>): Use =>
+  async () => {
+    const job = await prepare();
+    return async () => call(job);
+  };
+const withOptions = (job: SimulatedJob, opts: JobsOptions): SimulatedJob => Object.assign(job, { opts });
+
+/** BullMQ's objects for the queue `q`, and functions that prepare jobs in it. */
+function objectsOf(program: SimulatedProgram) {
   const [queue, flows] = [program.queue('q'), program.flows()];
   const worker = program.worker('q', null, { lockDuration: hourMs });
-  const direct =
-    (call: () => Promise<unknown>): Use =>
-    async () =>
-      call;
-  const on =
-    (prepare: () => Promise<SimulatedJob>, call: (job: SimulatedJob) => Promise<unknown>): Use =>
-    async () => {
-      const job = await prepare();
-      return async () => call(job);
-    };
   const delayed = async (): Promise<SimulatedJob> => queue.add('job', {}, { delay: hourMs });
   const held = async (): Promise<SimulatedJob> => {
     for (;;) {
@@ -59,20 +61,12 @@ export function writesOf(program: SimulatedProgram): Record<string, Use> {
   const parent = async (): Promise<SimulatedJob> => (await flows.add(flowOf('q', ['q'], 20))).job;
   const child = async (): Promise<SimulatedJob> =>
     (await flows.add(flowOf('q', ['q'], 1))).children?.[0]?.job as SimulatedJob;
-  const withOptions = (job: SimulatedJob, opts: JobsOptions): SimulatedJob => Object.assign(job, { opts });
+  return { queue, flows, worker, delayed, held, withLog, failed, parent, child };
+}
+
+/** The calls of a worker that write. */
+function workOf({ worker, held, withLog }: ReturnType<typeof objectsOf>): Record<string, Use> {
   return {
-    add: direct(async () => queue.add('job', {}, { deduplication: { id: 'once' } })),
-    addBulk: direct(async () => queue.addBulk(jobsOf(5))),
-    'a large addBulk': direct(async () => queue.addBulk(jobsOf(200, { delay: hourMs }))),
-    'a flow': direct(async () => flows.add(flowOf('parents', ['q'], 3))),
-    'a large flow from another queue': direct(async () => flows.add(flowOf('parents', ['q'], 200))),
-    'a large flow over many queues': direct(async () =>
-      flows.addBulk([
-        flowOf('parents', [...Array.from({ length: 150 }, (_, index) => `q${index}`), 'q'], 151),
-      ]),
-    ),
-    upsertJobScheduler: direct(async () => queue.upsertJobScheduler('yearly', { pattern: '0 0 1 6 *' })),
-    removeJobScheduler: direct(async () => queue.removeJobScheduler('yearly')),
     getNextJob: direct(async () => worker.getNextJob('other', { block: false })),
     moveToCompleted: on(held, async (job) => job.moveToCompleted('done', 'token', true)),
     'moveToCompleted with a retention': on(held, async (job) =>
@@ -90,6 +84,27 @@ export function writesOf(program: SimulatedProgram): Record<string, Use> {
     moveToWaitingChildren: on(held, async (job) => job.moveToWaitingChildren('token')),
     extendLock: on(held, async (job) => job.extendLock('token', hourMs)),
     updateProgress: on(held, async (job) => job.updateProgress(1)),
+  };
+}
+
+/** The calls that write to the queue `q`, small and large. Call them inside `program.run`. */
+export function writesOf(program: SimulatedProgram): Record<string, Use> {
+  const objects = objectsOf(program);
+  const { queue, flows, delayed, withLog, failed, parent, child } = objects;
+  return {
+    add: direct(async () => queue.add('job', {}, { deduplication: { id: 'once' } })),
+    addBulk: direct(async () => queue.addBulk(jobsOf(5))),
+    'a large addBulk': direct(async () => queue.addBulk(jobsOf(200, { delay: hourMs }))),
+    'a flow': direct(async () => flows.add(flowOf('parents', ['q'], 3))),
+    'a large flow from another queue': direct(async () => flows.add(flowOf('parents', ['q'], 200))),
+    'a large flow over many queues': direct(async () =>
+      flows.addBulk([
+        flowOf('parents', [...Array.from({ length: 150 }, (_, index) => `q${index}`), 'q'], 151),
+      ]),
+    ),
+    upsertJobScheduler: direct(async () => queue.upsertJobScheduler('yearly', { pattern: '0 0 1 6 *' })),
+    removeJobScheduler: direct(async () => queue.removeJobScheduler('yearly')),
+    ...workOf(objects),
     updateData: on(delayed, async (job) => job.updateData({ changed: true })),
     log: on(delayed, async (job) => job.log('line')),
     clearLogs: on(withLog(delayed), async (job) => job.clearLogs()),
