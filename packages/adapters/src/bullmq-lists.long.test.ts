@@ -60,6 +60,14 @@ test('several lists of thousands of jobs share few requests, and leave room for 
   assert.ok(reads.all < 4_000 && reads.mostAtOnce < 100, JSON.stringify(reads));
 });
 
+test('a list of large jobs has only a few of them under way', async (context) => {
+  const queue = open(context);
+  for (let count = 0; count < 80; count += 1) await queue.add('large', 'x'.repeat(600_000));
+  const reads = countReads(context);
+  assert.equal((await queue.getWaiting()).length, 80);
+  assert.ok(reads.mostAtOnce <= 4, JSON.stringify(reads));
+});
+
 test('the getters of flows, logs, schedulers and priorities read a bounded number of keys at once', async (context) => {
   const queue = open(context);
   const flows = new FlowProducer({ connection: {} }, factory);

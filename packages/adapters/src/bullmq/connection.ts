@@ -15,6 +15,8 @@ export const shutdownWaitMs = 1_000;
 
 /** A job can have more than a MiB, so one request reads only eight. */
 const batchKeysMax = 16;
+/** A longer value counts as several reads, because a member refuses large reads that pile up. */
+const smallValueLength = 32 * 1024;
 
 /** What the backend reads from the options of a queue or worker. A worker can change some of them while it runs. */
 export type QueueSettings = Partial<Omit<WorkerOptions, 'connection'>>;
@@ -48,6 +50,8 @@ export abstract class Connection extends EventEmitter {
   readonly #calls = new Map<Promise<unknown>, () => void>();
   /** The keys that the next request of `readKeys` will read. */
   #wanted: { readonly keys: string[]; readonly texts: Promise<(string | null)[]> } | null = null;
+  /** For how many small reads each key of the last such request has counted. The first request expects large values. */
+  #keyWeight = 4;
   #registration: Promise<Registration | null> | null = null;
 
   constructor(queues: Queues, name: string, settings: QueueSettings, role: Role) {
@@ -145,10 +149,13 @@ export abstract class Connection extends EventEmitter {
     }
   }
 
-  /** Runs a query after all earlier operations. `weight` is the number of keys of a batch. */
-  protected async read<Result>(query: (reader: QueueReader) => Promise<Result>, weight = 1): Promise<Result> {
+  /** Runs a query after all earlier operations. `weigh` is for `ReadGate`. */
+  protected async read<Result>(
+    query: (reader: QueueReader) => Promise<Result>,
+    weigh = (): number => 1,
+  ): Promise<Result> {
     await this.queues.settled(this.queue, this.role);
-    return this.queues.readGates[this.role].run(weight, async () => this.outsideLane(query));
+    return this.queues.readGates[this.role].run(weigh, async () => this.outsideLane(query));
   }
 
   /** Reads keys at one revision. Calls that are made together share requests, as those for the jobs of a list do. */
@@ -157,12 +164,21 @@ export abstract class Connection extends EventEmitter {
       const all: string[] = [];
       const texts = Promise.resolve().then(async () => {
         this.#wanted = null;
-        return this.read(async (reader) => reader.texts(all), all.length);
+        return this.read(
+          async (reader) => this.#weigh(await reader.texts(all)),
+          () => all.length * this.#keyWeight,
+        );
       });
       this.#wanted = { keys: all, texts };
     }
     const end = this.#wanted.keys.push(...keys);
     return (await this.#wanted.texts).slice(end - keys.length, end);
+  }
+
+  #weigh(texts: (string | null)[]): (string | null)[] {
+    const length = texts.reduce((sum, text) => sum + (text?.length ?? 0), 0);
+    this.#keyWeight = Math.max(1, Math.ceil(length / texts.length / smallValueLength));
+    return texts;
   }
 
   /** Runs requests at once, within a producer's time or through a worker's outages. */

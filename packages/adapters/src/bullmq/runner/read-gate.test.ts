@@ -12,7 +12,7 @@ function start(count: number, gate = new ReadGate()) {
     running.push(result);
     return result.promise;
   };
-  const outcomes = Promise.allSettled(Array.from({ length: count }, async () => gate.run(128, query)));
+  const outcomes = Promise.allSettled(Array.from({ length: count }, async () => gate.run(() => 128, query)));
   return { gate, running, outcomes };
 }
 

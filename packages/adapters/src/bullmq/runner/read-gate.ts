@@ -1,52 +1,53 @@
 import { QuorateError } from '@quorate/client';
 
-/** That leaves room for the client's other calls, and even the largest jobs arrive within the timeout of a request. */
+/** So many small reads leave room for the client's other calls. */
 const weightMax = 256;
 const waitingMax = 250_000;
 
-type Waiting = PromiseWithResolvers<void> & { readonly weight: number; readonly number: number };
+type Waiting = PromiseWithResolvers<void> & { readonly weigh: () => number; weight: number };
 
 /** Limits the queries that run at once, because BullMQ starts one for each job of a list. The others wait in order. */
 export class ReadGate {
-  readonly #waiting = new Set<Waiting>();
-  #arrived = 0;
+  /** The queries with the numbers from `#first` up to, but not including, `#end`. */
+  readonly #waiting = new Map<number, Waiting>();
+  #first = 0;
+  #end = 0;
   #weight = 0;
 
-  /** `weight` is the number of keys of a batch, or 1 for another query. The query's timeout should begin when it runs. */
-  async run<Result>(weight: number, query: () => Promise<Result>): Promise<Result> {
+  /** `weigh` says for how many small reads the query counts, when its turn comes. The query's timeout should begin when it runs. */
+  async run<Result>(weigh: () => number, query: () => Promise<Result>): Promise<Result> {
     if (this.#waiting.size >= waitingMax)
       throw new QuorateError('client-overloaded', `${waitingMax} reads of queues are waiting already`);
-    const waiting: Waiting = { ...Promise.withResolvers(), weight, number: this.#arrived++ };
-    this.#waiting.add(waiting);
+    const waiting: Waiting = { ...Promise.withResolvers(), weigh, weight: 0 };
+    this.#waiting.set(this.#end++, waiting);
     this.#admit();
     await waiting.promise;
-    const arrived = this.#arrived;
+    const end = this.#end;
     try {
       return await query();
     } catch (error) {
       // Queries that have waited through this whole failure would each wait as long again.
-      if (error instanceof QuorateError && error.isOutage) this.#rejectBefore(arrived, error);
+      if (error instanceof QuorateError && error.isOutage)
+        while (this.#first < end) this.#take().reject(error);
       throw error;
     } finally {
-      this.#weight -= weight;
+      this.#weight -= waiting.weight;
       this.#admit();
     }
   }
 
   #admit(): void {
-    for (const waiting of this.#waiting) {
-      if (this.#weight + waiting.weight > weightMax) return;
-      this.#waiting.delete(waiting);
-      this.#weight += waiting.weight;
-      waiting.resolve();
+    for (let next; (next = this.#waiting.get(this.#first)); ) {
+      next.weight = Math.min(next.weigh(), weightMax);
+      if (this.#weight + next.weight > weightMax) return;
+      this.#weight += next.weight;
+      this.#take().resolve();
     }
   }
 
-  #rejectBefore(number: number, error: QuorateError): void {
-    for (const waiting of this.#waiting) {
-      if (waiting.number >= number) return;
-      this.#waiting.delete(waiting);
-      waiting.reject(error);
-    }
+  #take(): Waiting {
+    const waiting = this.#waiting.get(this.#first) as Waiting;
+    this.#waiting.delete(this.#first++);
+    return waiting;
   }
 }
