@@ -47,11 +47,10 @@ export class HistoryTable {
     return newest[(row & (partRows - 1)) * width + 2] === 0;
   }
 
-  /** The revision that deleted the key of a row, or 0 if the key exists. */
-  deletionOf(row: number): number {
+  /** The revision of the last put or deletion of a row's key. */
+  modRevisionOf(row: number): number {
     const { newest } = this.#parts[row >>> partBits] as HistoryPart;
-    const start = (row & (partRows - 1)) * width;
-    return newest[start + 2] === 0 ? (newest[start] as number) : 0;
+    return newest[(row & (partRows - 1)) * width] as number;
   }
 
   /** Begins a new history in a row. Rows are used in their order, and may be used again. */

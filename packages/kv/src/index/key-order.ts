@@ -3,29 +3,37 @@ import type { HistoryTable } from './key-history.ts';
 import type { KeyTable } from './key-table.ts';
 import { RowBlock } from './row-block.ts';
 
-/** The most rows of a block. Larger blocks need fewer objects, and smaller ones move fewer rows on insertion. */
-const blockMaxRows = 256;
-/** A read skips this many blocks in one step if all their keys are deleted. */
-const groupBlocks = 64;
+/** Tests choose smaller sizes, so that a few keys fill many blocks. */
+export type BlockSizes = {
+  /** The most rows of a block. Larger blocks need fewer objects, and smaller ones move fewer rows on insertion. */
+  readonly blockMaxRows: number;
+  /** A read skips this many blocks in one step if all their keys are deleted. */
+  readonly groupBlocks: number;
+};
+
+const defaultSizes: BlockSizes = { blockMaxRows: 256, groupBlocks: 64 };
 /** A copy of this array has no spare room, unlike one that has grown. */
-const firstRows = Array.from({ length: blockMaxRows }, (_, row) => row);
+const firstRows = Array.from({ length: defaultSizes.blockMaxRows }, (_, row) => row);
 
 /** The rows of a KeyTable in the order of their keys. They are in blocks, none of which is empty. */
 export class KeyOrder {
   readonly #keys: KeyTable;
   readonly #histories: HistoryTable;
+  readonly #sizes: BlockSizes;
   readonly #blocks: RowBlock[] = [];
   /** The highest `emptySince` in each group of blocks. A change clears the value, and a read recomputes it. */
   readonly #groupsEmptySince: (number | undefined)[] = [];
   #lastLocated = 0;
 
-  constructor(keys: KeyTable, histories: HistoryTable) {
+  constructor(keys: KeyTable, histories: HistoryTable, sizes: BlockSizes = defaultSizes) {
     this.#keys = keys;
     this.#histories = histories;
+    this.#sizes = sizes;
   }
 
   /** Adds sorted rows whose keys are greater than all keys so far, and whose histories are complete. */
   append(rows: readonly number[]): void {
+    const { blockMaxRows } = this.#sizes;
     for (let at = 0; at < rows.length; at += blockMaxRows) {
       this.#replaceBlocks(this.#blocks.length, 0, rows.slice(at, at + blockMaxRows));
     }
@@ -34,8 +42,9 @@ export class KeyOrder {
   /** Adds all rows of the table to an empty order. Their keys must be sorted, and their histories complete. */
   appendAll(): void {
     const { size } = this.#keys;
+    const { blockMaxRows } = this.#sizes;
     for (let first = 0; first < size; first += blockMaxRows) {
-      const rows = firstRows.slice(0, size - first);
+      const rows = firstRows.slice(0, Math.min(blockMaxRows, size - first));
       for (let at = 0; at < rows.length; at++) rows[at] = first + at;
       this.#blocks.push(new RowBlock(rows, this.#histories));
     }
@@ -50,6 +59,7 @@ export class KeyOrder {
       return;
     }
     const { rows } = block;
+    const { blockMaxRows } = this.#sizes;
     const at = this.#indexIn(rows, key);
     if (at === blockMaxRows && index === this.#blocks.length - 1) {
       // Keys often arrive in ascending order. Full blocks need the least memory then.
@@ -61,15 +71,19 @@ export class KeyOrder {
       this.#replaceBlocks(index, 1, rows.slice(0, blockMaxRows / 2), rows.slice(blockMaxRows / 2));
     } else if (!block.isAllExisting || this.#histories.isDeleted(row)) {
       this.noteExistence(row, index);
+    } else {
+      block.noteChange(this.#histories.modRevisionOf(row));
     }
   }
 
   /** Must be called when a key was deleted, or exists again. */
   noteExistence(row: number, index = this.#locate(row)): void {
     const block = this.#blocks[index] as RowBlock;
-    if (this.#histories.isDeleted(row)) block.markDeleted(row, this.#histories.at(row).modRevision);
+    const revision = this.#histories.modRevisionOf(row);
+    block.noteChange(revision);
+    if (this.#histories.isDeleted(row)) block.markDeleted(row, revision);
     else block.markExisting(row, this.#indexIn(block.existing, this.#keys.keyOf(row)));
-    this.#groupsEmptySince[Math.floor(index / groupBlocks)] = undefined;
+    this.#groupsEmptySince[Math.floor(index / this.#sizes.groupBlocks)] = undefined;
   }
 
   /** Removes a row, which must be in the order. */
@@ -106,8 +120,39 @@ export class KeyOrder {
     }
   }
 
+  /**
+   * Like `within`, but only for the blocks that may have gained or lost a key since `revision`. Of the blocks that it passes
+   * over, it adds the keys in the range to `passed.keys`.
+   */
+  *changedWithin(
+    { start, end }: KeyRange,
+    revision: number,
+    passed: { keys: number; blocks: number },
+  ): Generator<readonly number[], void> {
+    const first = this.#blockIndexOf(start);
+    const last = this.#lastBlockIndex(end);
+    for (let index = first; index <= last; index = this.#skipEmpty(index + 1, revision)) {
+      const block = this.#blocks[index] as RowBlock;
+      const rows = block.rowsAt(revision);
+      const from = index === first ? this.#indexIn(rows, start) : 0;
+      const to = index === last && end !== null ? this.#indexIn(rows, end) : rows.length;
+      if (block.isUnchangedSince(revision)) {
+        passed.keys += Math.max(0, to - from);
+        passed.blocks += 1;
+      } else {
+        yield rows.slice(from, to);
+      }
+    }
+  }
+
+  /** The index of the last block that a range with this end can reach; -1 without blocks. */
+  #lastBlockIndex(end: Key | null): number {
+    return end === null || this.#blocks.length === 0 ? this.#blocks.length - 1 : this.#blockIndexOf(end);
+  }
+
   /** The index of the first block from `start` on that may have had a key at `revision`, or an index past the end. */
   #skipEmpty(start: number, revision: number): number {
+    const { groupBlocks } = this.#sizes;
     let index = start;
     while (index < this.#blocks.length && (this.#blocks[index] as RowBlock).emptySince <= revision) {
       const isGroupEmpty = index % groupBlocks === 0 && this.#groupEmptySince(index) <= revision;
@@ -117,6 +162,7 @@ export class KeyOrder {
   }
 
   #groupEmptySince(first: number): number {
+    const { groupBlocks } = this.#sizes;
     return (this.#groupsEmptySince[first / groupBlocks] ??= this.#blocks
       .slice(first, first + groupBlocks)
       .reduce((highest, { emptySince }) => Math.max(highest, emptySince), 0));
@@ -126,13 +172,14 @@ export class KeyOrder {
   #mergeIfSmall(index: number): void {
     const lower = this.#blocks[index]?.rows;
     const upper = this.#blocks[index + 1]?.rows;
+    const { blockMaxRows } = this.#sizes;
     if (lower === undefined || upper === undefined || lower.length + upper.length > blockMaxRows / 2) return;
     this.#replaceBlocks(index, 2, lower.concat(upper));
   }
 
   #replaceBlocks(index: number, count: number, ...added: number[][]): void {
     this.#blocks.splice(index, count, ...added.map((rows) => new RowBlock(rows, this.#histories)));
-    this.#groupsEmptySince.length = Math.floor(index / groupBlocks);
+    this.#groupsEmptySince.length = Math.floor(index / this.#sizes.groupBlocks);
   }
 
   /** The index of a row's block. Deletions of ranges and compaction ask for neighbours, which need no search. */

@@ -7,15 +7,19 @@ export class RowBlock {
   #existing: number[];
   /** None of the deleted keys existed at this revision or later. */
   #lastDeletion = 0;
+  /** At this revision and later, exactly the keys of `existing` existed. */
+  #unchangedSince = 0;
 
   constructor(rows: number[], histories: HistoryTable) {
     this.rows = rows;
     let deleted = 0;
     for (let at = 0; at < rows.length; at++) {
-      const deletion = histories.deletionOf(rows[at] as number);
-      if (deletion === 0) continue;
+      const row = rows[at] as number;
+      const revision = histories.modRevisionOf(row);
+      if (revision > this.#unchangedSince) this.#unchangedSince = revision;
+      if (!histories.isDeleted(row)) continue;
       deleted += 1;
-      this.#lastDeletion = Math.max(this.#lastDeletion, deletion);
+      this.#lastDeletion = Math.max(this.#lastDeletion, revision);
     }
     if (deleted === 0) this.#existing = rows;
     else this.#existing = deleted === rows.length ? [] : rows.filter((row) => !histories.isDeleted(row));
@@ -39,6 +43,16 @@ export class RowBlock {
   /** The rows whose keys may have existed at a revision. At revision 0 these are all rows. */
   rowsAt(revision: number): readonly number[] {
     return revision >= this.#lastDeletion ? this.#existing : this.rows;
+  }
+
+  /** Whether exactly the keys of `existing` existed at a revision. */
+  isUnchangedSince(revision: number): boolean {
+    return revision >= this.#unchangedSince;
+  }
+
+  /** Must be called when the block gains or loses a key. A new value of an existing key does not count. */
+  noteChange(revision: number): void {
+    this.#unchangedSince = Math.max(this.#unchangedSince, revision);
   }
 
   /** `at` is the index that the row gets in `existing`. */
