@@ -47,6 +47,19 @@ export function keysAfter(key: Key | null): KeyRange {
   return { start: key === null ? '' : `${key}\0`, end: null };
 }
 
+/** The order in which a walk visits keys: 1 is ascending, and -1 descending. */
+export type Direction = 1 | -1;
+
+/** The part of a range that a walk visits from `key` on, which includes that key. */
+export function partFrom({ start, end }: KeyRange, key: Key, direction: Direction): KeyRange {
+  return direction === 1 ? { start: key, end } : { start, end: `${key}\0` };
+}
+
+/** The part of a range that a walk visits before it reaches `key`. */
+export function partUntil({ start, end }: KeyRange, key: Key, direction: Direction): KeyRange {
+  return direction === 1 ? { start, end: key } : { start: `${key}\0`, end };
+}
+
 /** Whether a request with this `range_end` is for a single key. */
 export function isSingleKey(rangeEnd: Uint8Array): boolean {
   return rangeEnd.length === 0;

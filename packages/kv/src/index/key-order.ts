@@ -120,6 +120,18 @@ export class KeyOrder {
     }
   }
 
+  /** Like `within`, from the greatest key to the least. */
+  *descendingWithin({ start, end }: KeyRange, revision: number): Generator<readonly number[], void> {
+    const first = this.#blockIndexOf(start);
+    const last = this.#lastBlockIndex(end);
+    for (let index = last; index >= first; index = this.#skipEmptyBackwards(index - 1, revision)) {
+      const rows = (this.#blocks[index] as RowBlock).rowsAt(revision);
+      const from = index === first ? this.#indexIn(rows, start) : 0;
+      const to = index === last && end !== null ? this.#indexIn(rows, end) : rows.length;
+      yield rows.slice(from, to).reverse();
+    }
+  }
+
   /**
    * Like `within`, but only for the blocks that may have gained or lost a key since `revision`. Of the blocks that it passes
    * over, it adds the keys in the range to `passed.keys`.
@@ -157,6 +169,18 @@ export class KeyOrder {
     while (index < this.#blocks.length && (this.#blocks[index] as RowBlock).emptySince <= revision) {
       const isGroupEmpty = index % groupBlocks === 0 && this.#groupEmptySince(index) <= revision;
       index += isGroupEmpty ? groupBlocks : 1;
+    }
+    return index;
+  }
+
+  /** The index of the last block up to `start` that may have had a key at `revision`, or -1. */
+  #skipEmptyBackwards(start: number, revision: number): number {
+    const { groupBlocks } = this.#sizes;
+    let index = start;
+    while (index >= 0 && (this.#blocks[index] as RowBlock).emptySince <= revision) {
+      const isGroupEmpty =
+        (index + 1) % groupBlocks === 0 && this.#groupEmptySince(index + 1 - groupBlocks) <= revision;
+      index -= isGroupEmpty ? groupBlocks : 1;
     }
     return index;
   }

@@ -19,9 +19,11 @@ const countMin = 256;
 /**
  * The numbers of keys in ranges that were counted lately.
  *
- * Each page of a list says how many keys follow. Counting them for every page would take quadratic time. But the pages
- * have the same revision and the same end, so it is enough to count the keys between the start of a cached page and
- * that of a later page. The pages need not be consecutive: clients send their requests to the members in turn.
+ * Each page of a list says how many keys follow. In blocks that have gained or lost a key since the list's revision,
+ * they are counted one by one, so a list would take quadratic time while keys come and go all over its range. But the
+ * pages have the same revision and the same end, or the same start if they descend. So it is enough to count the keys
+ * between a cached page and a later page. The pages need not be consecutive: clients send their requests to the members
+ * in turn.
  */
 export class CountCache {
   /** The oldest first. */
@@ -41,15 +43,23 @@ export class CountCache {
     return count;
   }
 
-  /** Null if no known range begins shortly before this one. */
-  #derive(counter: KeyCounter, { start, end }: KeyRange, revision: number): number | null {
-    let nearest: KnownCount | null = null;
+  /** Null unless a known range is this one with a few more keys at one side. */
+  #derive(counter: KeyCounter, range: KeyRange, revision: number): number | null {
+    let nearest: { readonly count: number; readonly excess: KeyRange } | null = null;
     for (const known of this.#known) {
-      if (known.revision !== revision || known.end !== end || known.start > start) continue;
-      if (nearest === null || known.start > nearest.start) nearest = known;
+      if (known.revision !== revision || (nearest !== null && known.count >= nearest.count)) continue;
+      const excess = excessOf(known, range);
+      if (excess !== null) nearest = { count: known.count, excess };
     }
     if (nearest === null) return null;
-    const between = counter.countFew({ start: nearest.start, end: start }, revision);
+    const between = counter.countFew(nearest.excess, revision);
     return between === null ? null : nearest.count - between;
   }
+}
+
+/** The part of `outer` that is not in `inner`. Null unless `outer` contains `inner` and has the same start or end. */
+function excessOf(outer: KeyRange, { start, end }: KeyRange): KeyRange | null {
+  if (outer.end === end) return outer.start <= start ? { start: outer.start, end: start } : null;
+  if (outer.start !== start || end === null) return null;
+  return outer.end === null || outer.end > end ? { start: end, end: outer.end } : null;
 }

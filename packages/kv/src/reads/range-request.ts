@@ -4,19 +4,20 @@ import {
   RangeRequest_SortTarget as SortTarget,
 } from '@quorate/protocol';
 import type { KeyVersion } from '../index/key-history.ts';
+import type { Direction } from '../key-range.ts';
 
 /** The most keys in the answer. */
 export function limitOf(request: RangeRequest): number {
   return request.limit > 0 ? request.limit : Infinity;
 }
 
-/** Whether the keys of the answer are in the order of the index. */
-export function isKeyAscending(request: RangeRequest): boolean {
-  return request.sortTarget === SortTarget.KEY && request.sortOrder !== SortOrder.DESCEND;
+/** Whether the keys of the answer are in the order of the index, or in its reverse. */
+export function isSortedByKey(request: RangeRequest): boolean {
+  return request.sortTarget === SortTarget.KEY;
 }
 
 /** The direction of the order, which is ascending by default. */
-export function directionOf(request: RangeRequest): 1 | -1 {
+export function directionOf(request: RangeRequest): Direction {
   return request.sortOrder === SortOrder.DESCEND ? -1 : 1;
 }
 

@@ -16,7 +16,7 @@ const candidateBytes = 128;
 /** A key that may be in the answer, with its record if the order depends on that. */
 type Candidate = KeyVersion & { readonly key: Key; readonly kv: KeyValue | null };
 
-/** Reads a range in another order than that of the index. It needs little more memory than the answer. */
+/** Reads a range by sorting all its keys. It needs little more memory than the answer. */
 export function* readSorted(
   reader: Reader,
   request: RangeRequest,
