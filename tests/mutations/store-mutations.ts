@@ -151,4 +151,66 @@ export const storeMutations: readonly Mutation[] = [
     ],
     detectors: [simulateOnly('keys', 100, '--workload', 'transactions'), tests(kvTests)],
   },
+  {
+    name: 'block-misses-new-key',
+    fault: 'a count at an old revision includes keys that a block has gained since then',
+    edits: [
+      {
+        file: `${kv}/index/key-order.ts`,
+        find: '      block.noteChange(this.#histories.modRevisionOf(row));\n',
+        replace: '',
+      },
+    ],
+    detectors: [tests(`${kv}/index/key-order.property.test.ts`)],
+  },
+  {
+    name: 'reloaded-block-forgets-changes',
+    fault: 'after a restart or a split, a block counts its present keys for every revision',
+    edits: [
+      {
+        file: `${kv}/index/row-block.ts`,
+        find: '      if (revision > this.#unchangedSince) this.#unchangedSince = revision;\n',
+        replace: '',
+      },
+    ],
+    detectors: [tests(`${kv}/index/key-order.property.test.ts`)],
+  },
+  {
+    name: 'descending-walk-skips-a-block',
+    fault: 'a descending read misses the keys just before a long run of deleted keys',
+    edits: [
+      {
+        file: `${kv}/index/key-order.ts`,
+        find: 'index -= isGroupEmpty ? groupBlocks : 1;',
+        replace: 'index -= isGroupEmpty ? groupBlocks + 1 : 1;',
+      },
+    ],
+    detectors: [tests(`${kv}/index/key-order.property.test.ts`)],
+  },
+  {
+    name: 'descending-read-resumes-late',
+    fault: 'a descending read loses the key at which it paused',
+    edits: [
+      {
+        file: `${kv}/reads/reader.ts`,
+        find: 'rest = partFrom(range, stoppedAt, direction);',
+        replace:
+          'rest = direction === 1 ? partFrom(range, stoppedAt, 1) : { start: range.start, end: stoppedAt };',
+      },
+    ],
+    detectors: [tests(`${kv}/reads/long-range.property.test.ts`)],
+  },
+  {
+    name: 'command-weighed-as-a-read',
+    fault:
+      'a command is weighed with the shortcuts of a read, although every member executes it without them',
+    edits: [
+      {
+        file: `${kv}/store-reads.ts`,
+        find: 'slicesMax: 128, isForCommand: true',
+        replace: 'slicesMax: 128, isForCommand: false',
+      },
+    ],
+    detectors: [tests(`${kv}/store-reads.test.ts`)],
+  },
 ];

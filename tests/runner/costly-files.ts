@@ -53,6 +53,7 @@ export const costlyFiles: readonly string[] = [
   'packages/kv/src/index/key-index.test.ts',
   'packages/kv/src/index/sort-rows.test.ts',
   'packages/kv/src/leases/sharded-map.test.ts',
+  'packages/kv/src/reads/long-range.property.test.ts',
   'packages/kv/src/snapshot/store-installation.test.ts',
   'packages/kv/src/store-model.property.test.ts',
   'packages/kv/src/watch/watch-memory.test.ts',

@@ -3,6 +3,7 @@ import { describe, test } from 'node:test';
 import {
   Compare_CompareResult as Result,
   Compare_CompareTarget as Target,
+  RangeRequest_SortOrder as SortOrder,
   type RangeResponse,
   TxnRequest,
 } from '@quorate/protocol';
@@ -42,6 +43,23 @@ const all = rangeRequest('k', 'l');
 describe('a read in slices', () => {
   const driver = filled();
   const { reads } = driver.store;
+
+  test('takes one slice for first pages in either direction, while a command pays for every key', () => {
+    // The pauses and the memory of a command are those of release 0.9.0, with which members must agree.
+    for (const { sortOrder, pages, pauses, heldBytes } of [
+      { sortOrder: SortOrder.ASCEND, pages: 8, pauses: 2, heldBytes: 2120 },
+      { sortOrder: SortOrder.DESCEND, pages: 1, pauses: 24, heldBytes: 393 },
+    ]) {
+      const success = Array(pages).fill(operation.range('k', 'l', { limit: 1, sortOrder }));
+      assert.equal(reads.transaction(TxnRequest.create({ success })).next().done, true);
+      const weighing = reads.weigh({ $case: 'txn', txn: TxnRequest.create({ success }) });
+      assert(weighing !== null);
+      assert.deepEqual(
+        readAround(weighing, () => undefined),
+        [heldBytes, pauses],
+      );
+    }
+  });
 
   test('sees and returns one revision in spite of writes in its pauses', () => {
     const { revision } = driver.store;

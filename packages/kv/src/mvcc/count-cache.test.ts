@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RangeRequest_SortOrder as SortOrder } from '@quorate/protocol';
 import { CountCache, type KeyCounter } from './count-cache.ts';
 import { readAtOnce, type SlicedRead } from '../sliced-read.ts';
 import { operation, rangeRequest, StoreDriver } from '../testing/store-driver.ts';
@@ -23,6 +24,9 @@ test('pages in any order have the count of their revision and their end, while k
     const start = keyOf(first);
     assert.equal(driver.range(start, '\0', { revision, limit: 5 }).count, 2000 - first);
     assert.equal(driver.range(start, keyOf(1500), { revision, limit: 5 }).count, Math.max(0, 1500 - first));
+    const descending = { revision, limit: 5, sortOrder: SortOrder.DESCEND };
+    assert.equal(driver.range(start, '\0', descending).count, 2000 - first);
+    assert.equal(driver.range(keyOf(0), keyOf(2000 - first), descending).count, 2000 - first);
     assert.equal(driver.range(start, '\0', { countOnly: true }).count, driver.keys(start, '\0').length);
   }
   driver.compact(revision + 1);
@@ -39,6 +43,10 @@ test('only the first page of a list needs several slices', () => {
   const far = driver.range(keyOf(10_000), '\0', { revision, limit: 10 });
   assert.equal(far.count, 10_000, 'a page far from all others is counted anew');
   assert.deepEqual([50, 10_010, 60, 10_020].map(pausesFrom), [0, 0, 0, 0], 'two lists take turns');
+  const descending = { revision, limit: 10, sortOrder: SortOrder.DESCEND };
+  const pausesBelow = (end: number): number =>
+    [...driver.store.reads.range(rangeRequest(keyOf(0), keyOf(end), descending))].length;
+  assert.deepEqual([20_000, 19_990, 19_960].map(pausesBelow), [2, 0, 0], 'a descending list');
 });
 
 test('a count in the middle of a transaction is not taken for that of its revision', () => {

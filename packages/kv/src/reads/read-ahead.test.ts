@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { RangeRequest_SortOrder as SortOrder } from '@quorate/protocol';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { readAtOnce } from '../sliced-read.ts';
 import { Store } from '../store.ts';
-import { rangeRequest, StoreDriver } from '../testing/store-driver.ts';
+import { rangeRequest, StoreDriver, text } from '../testing/store-driver.ts';
 
 const keys = 3000;
 /** Each version has another order. */
@@ -37,6 +38,17 @@ async function complete(begin, meanwhile = () => {}) {
   for (; !step.done; step = read.next()) await Promise.resolve(wait.until);
   return step.value;
 }
+
+test('a descending page reads its own records ahead, and no others', async (t) => {
+  const { store, reads, readsAhead, fetched } = await scatteredStore(t);
+  const request = rangeRequest(keyOf(0), keyOf(2300), { limit: 600, sortOrder: SortOrder.DESCEND });
+  const { kvs, count } = await complete((wait) => store.reads.range(request, undefined, wait));
+  assert.deepEqual(
+    kvs.map(({ key }) => text(key)),
+    Array.from({ length: 600 }, (_, at) => keyOf(2299 - at)),
+  );
+  assert.deepEqual([count, readsAhead.callCount(), fetched.size, reads.callCount()], [2300, 2, 600, 0]);
+});
 
 test('a page of a list takes one request to the engine, and none the second time', async (t) => {
   const { store, reads, readsAhead, fetched } = await scatteredStore(t);

@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CompactionRequest, RangeRequest_SortOrder as SortOrder, TxnRequest } from '@quorate/protocol';
+import fc from 'fast-check';
+import type { CommandBody } from '../commands/command.ts';
+import { MemoryIndexFile } from '../engine/index-file.ts';
+import { MemoryEngine } from '../engine/memory-engine.ts';
+import type { SlicedRead } from '../sliced-read.ts';
+import { Store } from '../store.ts';
+import { ModelStore } from '../testing/model/model-store.ts';
+import { toStoreResult } from '../testing/model/store-protocol.ts';
+import { deleteRequest, operation, rangeRequest, StoreDriver } from '../testing/store-driver.ts';
+
+const runs = Math.ceil(Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 75) / 15);
+/** Enough for several blocks, and for an answer that takes several slices. */
+const keys = 800;
+const options = { checkpoint: { minRecords: 0, partMaxKeys: 300 } };
+
+function keyOf(number: number): string {
+  return String(number).padStart(4, '0');
+}
+
+function puts(first: number, count: number, stride: number): CommandBody {
+  const success = Array.from({ length: count }, (_, at) =>
+    operation.put(keyOf(first + at * stride), `${at}`),
+  );
+  return { $case: 'txn', txn: TxnRequest.create({ success }) };
+}
+
+const writes: fc.Arbitrary<CommandBody> = fc.oneof(
+  fc.tuple(fc.nat(keys), fc.integer({ min: 1, max: 40 }), fc.constantFrom(1, 17)).map((run) => puts(...run)),
+  fc.tuple(fc.nat(keys), fc.nat(80)).map(([first, length]) => ({
+    $case: 'deleteRange' as const,
+    deleteRange: deleteRequest(keyOf(first), keyOf(first + length)),
+  })),
+);
+
+const steps = fc.record({
+  upkeep: fc.constantFrom('none', 'none', 'compact', 'reopen'),
+  age: fc.nat(5),
+  start: fc.oneof(fc.constant(0), fc.nat(keys / 2)).map(keyOf),
+  end: fc.oneof(
+    fc.constant('\0'),
+    fc.nat(keys).map((number) => keyOf(number + keys / 4)),
+  ),
+  limit: fc.constantFrom(0, 1, 20, 200),
+  minModRevision: fc.constantFrom(0, 0, 0, 5),
+  keysOnly: fc.constantFrom(false, false, true),
+  meanwhile: fc.array(writes, { minLength: 2, maxLength: 2 }),
+});
+
+/** Calls `pause` between the slices. */
+function complete<Result>(read: SlicedRead<Result>, pause: () => void): Result {
+  for (let step = read.next(); ; step = read.next()) {
+    if (step.done === true) return step.value;
+    pause();
+  }
+}
+
+test('ranges over several blocks agree with the model in both directions, whatever is written in their pauses', async () => {
+  let pauses = 0;
+  await fc.assert(
+    fc.asyncProperty(fc.array(steps, { minLength: 10, maxLength: 10 }), async (history) => {
+      const [engine, model] = [new MemoryEngine(new MemoryIndexFile()), new ModelStore()];
+      let driver = new StoreDriver(Store.open(engine, options));
+      const execute = (body: CommandBody): void => {
+        driver.execute(body);
+        model.execute(body);
+      };
+      for (let first = 0; first < 8; first++) execute(puts(first, keys / 8, 8));
+      for (const { upkeep, age, start, end, meanwhile, ...rest } of history) {
+        const revision = Math.max(model.compactedRevision, model.revision - age);
+        if (upkeep === 'compact' && revision > model.compactedRevision) {
+          execute({ $case: 'compaction', compaction: CompactionRequest.create({ revision }) });
+          driver.store.removeCompacted(Infinity);
+        } else if (upkeep === 'reopen') {
+          await driver.store.close();
+          driver = new StoreDriver(Store.open(engine, options));
+        }
+        const waiting = [...meanwhile];
+        for (const sortOrder of [SortOrder.DESCEND, SortOrder.ASCEND]) {
+          const request = rangeRequest(start, end, { ...rest, revision, sortOrder });
+          const expected = model.range(request);
+          const range = complete(driver.store.reads.range(request), () => {
+            pauses += 1;
+            waiting.splice(0, 1).forEach(execute);
+          });
+          assert.deepEqual(toStoreResult({ $case: 'range', range }), expected);
+        }
+        waiting.forEach(execute);
+      }
+      await driver.store.close();
+    }),
+    { numRuns: runs },
+  );
+  assert(pauses > 0, 'some reads paused');
+});
