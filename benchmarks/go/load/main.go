@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-var operations = []string{"put", "get", "get-serializable", "keep-alive", "list", "range", "update", "watch", "fill"}
+var operations = []string{"put", "get", "get-serializable", "keep-alive", "list", "descending-list", "range", "update", "watch", "fill"}
 
 // Options say what is sent, and how much of it at a time.
 type Options struct {
@@ -73,7 +73,7 @@ func parseOptions(arguments []string) (Options, error) {
 	if options.Connections < 1 || options.InFlight < 1 {
 		return options, errors.New("there must be a connection, and a request in flight")
 	}
-	if options.Rate > 0 && slices.Contains([]string{"keep-alive", "list", "watch", "fill"}, options.Operation) {
+	if options.Rate > 0 && slices.Contains([]string{"keep-alive", "list", "descending-list", "watch", "fill"}, options.Operation) {
 		return options, fmt.Errorf("%s takes no -rate, because each request follows from the last", options.Operation)
 	}
 	if options.Keys < 1 || options.ValueSize < 0 || options.Duration < 0 {

@@ -75,6 +75,30 @@ func newList(client *clientv3.Client, options Options) request {
 	}
 }
 
+// newDescendingList is like newList, from the greatest key to the least. Each page ends just before the last key of the
+// page before.
+func newDescendingList(client *clientv3.Client, options Options) request {
+	size := min(pageKeys, options.Keys)
+	descending := clientv3.WithSort(clientv3.SortByKey, clientv3.SortDescend)
+	var end string
+	var revision int64
+	return func(ctx context.Context) error {
+		if revision == 0 {
+			end = keyName(options.Keys - random.IntN(min(size, options.Keys-size+1)))
+		}
+		page, err := read(ctx, client, size, keyPrefix, clientv3.WithRange(end), descending, clientv3.WithLimit(pageKeys), clientv3.WithRev(revision))
+		if err != nil || page.Count < 2*pageKeys {
+			revision = 0
+			return err
+		}
+		if revision == 0 {
+			revision = page.Header.Revision
+		}
+		end = string(page.Kvs[size-1].Key)
+		return nil
+	}
+}
+
 // newUpdate reads a random key and writes it if it has not changed, as kube-apiserver does. It retries after a conflict.
 func newUpdate(client *clientv3.Client, options Options) request {
 	value := randomValue(options)

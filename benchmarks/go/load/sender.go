@@ -50,6 +50,8 @@ func newSenders(ctx context.Context, clients []*clientv3.Client, options Options
 			next = newRange(client, options)
 		case "list":
 			next = newList(client, options)
+		case "descending-list":
+			next = newDescendingList(client, options)
 		case "update":
 			next = newUpdate(client, options)
 		case "watch":

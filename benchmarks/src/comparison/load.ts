@@ -15,6 +15,7 @@ export type Load = {
     | 'get-serializable'
     | 'keep-alive'
     | 'list'
+    | 'descending-list'
     | 'range'
     | 'update'
     | 'watch'

@@ -94,8 +94,21 @@ export const storesOf = (settings: Omit<Settings, 'only'>): readonly Store[] => 
       ),
     ],
   },
+  pagesStore(),
   largeStore(settings),
 ];
+
+/** Smaller than the large store, because etcd loads and sorts the whole range for each descending page. */
+function pagesStore(): Store {
+  const row = (order: string, operation: Load['operation']): Row =>
+    loadRow(`${order}-pages`, `${order} pages of 500 keys, one client`, { operation, ...clients(1) }, 'page');
+  return {
+    name: 'pages',
+    keys: 100_000,
+    versions: 1,
+    rows: [row('ascending', 'list'), row('descending', 'descending-list')],
+  };
+}
 
 function largeStore(settings: Omit<Settings, 'only'>): Store {
   return {
