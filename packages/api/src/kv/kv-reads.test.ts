@@ -25,12 +25,13 @@ test('a range has the same response decoded, encoded and in parts, and only a pl
     { revision: 5 },
     { revision: 1 },
     { sortOrder: 1 },
+    { sortOrder: 2, limit: 3 },
     { rangeEnd: Buffer.from('a') },
   ];
   const others = [
     { keysOnly: true },
     { countOnly: true },
-    { sortOrder: 2 },
+    { sortOrder: 2, sortTarget: 1 },
     { minModRevision: 9 },
     { rangeEnd: Buffer.of() },
   ];
