@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Conflicts } from '../runner/starvation.ts';
 import type { Renewal } from './renew-claims.ts';
 
-/** A program that fetches jobs by hand may never end some of them, so the oldest claims are forgotten. */
-const claimsMax = 10_000;
+/** A program that fetches jobs by hand may never end some of them, so the oldest claims beyond its concurrency and these are forgotten. */
+const spareClaimsMax = 10_000;
 /** A renewal that has waited through an outage is repeated, but a store that is always slow must not hold a worker for ever. */
 const lateRenewalsMax = 3;
 /** An end that has conflicted for so many times `lockDuration` may never commit, so its job is left to stall. */
@@ -24,6 +24,7 @@ type Wish = Omit<Renewal, 'durationMs'> & { readonly durationMs?: number };
 
 export type RenewalSettings = {
   readonly lockDuration?: number | undefined;
+  readonly concurrency?: number | undefined;
   readonly skipLockRenewal?: boolean | undefined;
 };
 
@@ -68,8 +69,9 @@ export class Renewals {
   #followsLateCall = false;
   #isWatching = false;
   #isRenewing = false;
-  /** How long the last two renewals have taken. The shorter time counts, because an outage delays only one. */
+  /** How long the last two renewals have taken that did not overlap. An outage delays only one of them, so the shorter time counts. */
   #latenciesMs = [0, 0];
+  #measuredMs = -Infinity;
 
   /** `closed` ends the renewals that nobody has asked for. */
   constructor(renewer: Renewer, settings: RenewalSettings, closed: AbortSignal) {
@@ -100,7 +102,8 @@ export class Renewals {
   ): Promise<boolean> {
     this.#claims.delete(id);
     this.#claims.set(id, { id, token, number: ++this.#claimCount, sinceMs, durationMs, end: null });
-    if (this.#claims.size > claimsMax) this.#claims.delete(this.#claims.keys().next().value as string);
+    if (this.#claims.size > spareClaimsMax + (this.#settings.concurrency ?? 1))
+      this.#claims.delete(this.#claims.keys().next().value as string);
     // Short jobs need no renewal that would show that the process is quick again.
     if (performance.now() - sinceMs < slowRenewalMs) this.#latenciesMs[1] = 0;
     if (!this.#isWatching && !this.#settings.skipLockRenewal) void this.#watch();
@@ -136,7 +139,10 @@ export class Renewals {
     const claims = ids.map((id, index) => this.#noteStarted(id, tokens[index]));
     const isUsual = durationMs === this.lockDuration;
     const isStretched = (claim: Claim | undefined): boolean =>
-      claim !== undefined && Math.min(claim.durationMs, this.claimMs) > durationMs && !this.#isLate(claim);
+      claim !== undefined &&
+      this.claimMs > durationMs &&
+      !this.#isLate(claim) &&
+      claim.sinceMs + claim.durationMs >= performance.now() + durationMs;
     if (isUsual && claims.every(isStretched)) return [];
     const wishes = ids.map((id, index) => ({
       id,
@@ -237,7 +243,10 @@ export class Renewals {
       return claim && Object.assign(claim, { sinceMs, durationMs });
     });
     const held = await this.#renewer.renew(renewals);
-    this.#latenciesMs = [...this.#latenciesMs.slice(1), performance.now() - sinceMs];
+    if (sinceMs >= this.#measuredMs) {
+      this.#measuredMs = performance.now();
+      this.#latenciesMs = [...this.#latenciesMs.slice(1), this.#measuredMs - sinceMs];
+    }
     for (const [index, claim] of claims.entries()) if (!held[index]) this.#forget(claim);
     const late = wishes.filter(
       (_, index) => held[index] && isLate(sinceMs, (renewals[index] as Renewal).durationMs),
