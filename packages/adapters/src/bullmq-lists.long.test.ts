@@ -55,14 +55,41 @@ test('several lists of thousands of jobs share few requests, and leave room for 
       jobs.map(({ id }) => Number(id)),
       Array.from({ length: 5_000 }, (_, index) => index + 1),
     );
+  assert.ok(reads.all < 4_000 && reads.mostAtOnce < 100, JSON.stringify(reads));
   const states = await Promise.all((lists[0] ?? []).map(async (job) => job.getState()));
   assert.deepEqual(new Set(states), new Set(['waiting']));
-  assert.ok(reads.all < 4_000 && reads.mostAtOnce < 100, JSON.stringify(reads));
+  assert.ok(reads.mostAtOnce <= 256, JSON.stringify(reads));
+});
+
+test('a getter sees the writes that were made before it, and does not wait for later ones', async (context) => {
+  const queue = open(context);
+  const { id = '' } = await queue.add('job', {});
+  const backend = queue.getBackend();
+  const [before, , after] = await Promise.all([
+    backend.getJobData(id),
+    backend.remove(id, false),
+    backend.getJobData(id),
+  ]);
+  assert.deepEqual([before?.id, after], [id, undefined]);
+});
+
+test('a page that starts at NaN or a fraction is rounded down, and one that ends at NaN is refused', async (context) => {
+  const queue = open(context);
+  await queue.addBulk(jobsOf(6));
+  assert.deepEqual(
+    [await queue.getRanges(['waiting'], NaN, 1, true), await queue.getRanges(['waiting'], 1.5, 2, true)],
+    [
+      ['1', '2'],
+      ['2', '3'],
+    ],
+  );
+  await assert.rejects(queue.getWaiting(0, NaN), { code: 'invalid-argument' });
 });
 
 test('a list of large jobs has only a few of them under way', async (context) => {
   const queue = open(context);
   for (let count = 0; count < 80; count += 1) await queue.add('large', 'x'.repeat(600_000));
+  assert.equal(await queue.getJob('missing'), undefined);
   const reads = countReads(context);
   assert.equal((await queue.getWaiting()).length, 80);
   assert.ok(reads.mostAtOnce <= 4, JSON.stringify(reads));

@@ -13,11 +13,6 @@ import type { Operation } from './store/queue-transaction.ts';
 /** How long a shutdown waits for a request that may only be slow. */
 export const shutdownWaitMs = 1_000;
 
-/** A job can have more than a MiB, so one request reads only eight. */
-const batchKeysMax = 16;
-/** A longer value counts as several reads, because a member refuses large reads that pile up. */
-const smallValueLength = 32 * 1024;
-
 /** What the backend reads from the options of a queue or worker. A worker can change some of them while it runs. */
 export type QueueSettings = Partial<Omit<WorkerOptions, 'connection'>>;
 
@@ -48,10 +43,6 @@ export abstract class Connection extends EventEmitter {
   readonly #ending = new AbortController();
   /** The calls that have not ended, each with the function that gives it up. */
   readonly #calls = new Map<Promise<unknown>, () => void>();
-  /** The keys that the next request of `readKeys` will read. */
-  #wanted: { readonly keys: string[]; readonly texts: Promise<(string | null)[]> } | null = null;
-  /** For how many small reads each key of the last such request has counted. The first request expects large values. */
-  #keyWeight = 4;
   #registration: Promise<Registration | null> | null = null;
 
   constructor(queues: Queues, name: string, settings: QueueSettings, role: Role) {
@@ -156,29 +147,6 @@ export abstract class Connection extends EventEmitter {
   ): Promise<Result> {
     await this.queues.settled(this.queue, this.role);
     return this.queues.readGates[this.role].run(weigh, async () => this.outsideLane(query));
-  }
-
-  /** Reads keys at one revision. Calls that are made together share requests, as those for the jobs of a list do. */
-  protected async readKeys(...keys: readonly string[]): Promise<(string | null)[]> {
-    if (this.#wanted === null || this.#wanted.keys.length + keys.length > batchKeysMax) {
-      const all: string[] = [];
-      const texts = Promise.resolve().then(async () => {
-        this.#wanted = null;
-        return this.read(
-          async (reader) => this.#weigh(await reader.texts(all)),
-          () => all.length * this.#keyWeight,
-        );
-      });
-      this.#wanted = { keys: all, texts };
-    }
-    const end = this.#wanted.keys.push(...keys);
-    return (await this.#wanted.texts).slice(end - keys.length, end);
-  }
-
-  #weigh(texts: (string | null)[]): (string | null)[] {
-    const length = texts.reduce((sum, text) => sum + (text?.length ?? 0), 0);
-    this.#keyWeight = Math.max(1, Math.ceil(length / texts.length / smallValueLength));
-    return texts;
   }
 
   /** Runs requests at once, within a producer's time or through a worker's outages. */

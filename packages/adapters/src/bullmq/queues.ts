@@ -31,7 +31,12 @@ export class Queues {
   readonly breathers: Breathers;
   readonly finishChecks: FinishChecks = new FinishChecks(this);
   /** The queries of workers wait through outages, so they must not hold up those of producers. */
-  readonly readGates: Readonly<Record<Role, ReadGate>> = { producer: new ReadGate(), worker: new ReadGate() };
+  readonly readGates: Readonly<Record<Role, ReadGate>> = {
+    producer: new ReadGate('reject'),
+    worker: new ReadGate('wait'),
+  };
+  /** How many operations have been submitted. */
+  writeCount = 0;
   readonly #timeouts: ProducerTimeouts;
   readonly #lanes = new Map<string, Lane>();
   readonly #memories = new RecentMap<LaneMemory>(rememberedLanesMax);
@@ -61,6 +66,7 @@ export class Queues {
         onIdle: () => this.#lanes.delete(name),
       });
     this.#lanes.set(name, lane);
+    this.writeCount += 1;
     return lane.submit(operation);
   }
 

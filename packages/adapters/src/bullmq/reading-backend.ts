@@ -4,6 +4,7 @@ import { concurrencyOf, limitedFor } from './operations/claim.ts';
 import { holderIn } from './operations/deduplication.ts';
 import { toJobJson } from './operations/job-table.ts';
 import * as queries from './queries.ts';
+import { KeyBatches } from './runner/key-batches.ts';
 import { numberOf } from './store/given.ts';
 import {
   childKinds,
@@ -23,8 +24,13 @@ type Answer<Method extends 'getDependencies' | 'paginate' | 'getMetrics'> = Retu
 
 /** The methods of BullMQ's backend that only read. `IQueueBackend` has their contracts. */
 export abstract class ReadingBackend extends Connection {
+  readonly #batches = new KeyBatches({
+    read: async (query, weigh) => this.read(query, weigh),
+    writeCount: () => this.queues.writeCount,
+  });
+
   async getState(id: string): Promise<JobState | 'unknown'> {
-    return (await this.#status(id))?.state ?? 'unknown';
+    return (await this.read(async (reader) => reader.status(id)))?.state ?? 'unknown';
   }
 
   async isJobInState(type: string, id: string): Promise<boolean> {
@@ -38,7 +44,7 @@ export abstract class ReadingBackend extends Connection {
    * and gives any other error as an answer with which the wait rejects.
    */
   async isFinished(id: string, withOutcome = false): Promise<number | [number, string]> {
-    if (!withOutcome) return this.#outcomeOf(id, await this.#status(id))[0];
+    if (!withOutcome) return this.#outcomeOf(id, await this.read(async (reader) => reader.status(id)))[0];
     const { queues, queue, role, ownerEnded: closed } = this;
     try {
       const earlier = queues.settled(queue, role);
@@ -61,7 +67,7 @@ export abstract class ReadingBackend extends Connection {
   }
 
   async getDeduplicationJobId(id: string): Promise<string | null> {
-    const [text = null] = await this.readKeys(this.queue.deduplication(id));
+    const [text = null] = await this.#batches.read(this.queue.deduplication(id));
     return holderIn(text, Date.now())?.jobId ?? null;
   }
 
@@ -196,13 +202,11 @@ export abstract class ReadingBackend extends Connection {
   }
 
   async #job(id: string): Promise<StoredJob | null> {
-    const [record = null, status = null] = await this.readKeys(this.queue.job(id), this.queue.status(id));
+    const [record = null, status = null] = await this.#batches.read(
+      this.queue.job(id),
+      this.queue.status(id),
+    );
     return storedJob(record, status);
-  }
-
-  async #status(id: string): Promise<Status | null> {
-    const [text = null] = await this.readKeys(this.queue.status(id));
-    return fromJson<Status>(text) ?? (await this.#job(id))?.status ?? null;
   }
 
   #outcomeOf(id: string, status: Status | null): [number, string] {
@@ -212,7 +216,7 @@ export abstract class ReadingBackend extends Connection {
   }
 
   async #scheduler(id: string): Promise<Scheduler | null> {
-    const [text = null] = await this.readKeys(this.queue.scheduler(id));
+    const [text = null] = await this.#batches.read(this.queue.scheduler(id));
     const stored = fromJson<Scheduler>(text);
     return stored && convertScheduler(stored);
   }

@@ -5,7 +5,7 @@ import { QuorateError } from '@quorate/client';
 import { ReadGate } from './read-gate.ts';
 
 /** Queries of which two fill the gate, and which the test ends by hand. */
-function start(count: number, gate = new ReadGate()) {
+function start(count: number, gate = new ReadGate('reject')) {
   const running: PromiseWithResolvers<number>[] = [];
   const query = async () => {
     const result = Promise.withResolvers<number>();
@@ -42,3 +42,21 @@ test('an outage rejects the queries that have waited through it, but no later on
   await immediate();
   assert.deepEqual([running.length, later.running.length], [2, 1]);
 });
+
+for (const inOutage of ['reject', 'wait'] as const) {
+  test(
+    inOutage === 'wait'
+      ? 'a gate that waits rejects no query for another'
+      : 'a timeout beside a success is no outage',
+    async () => {
+      const { running } = start(5, new ReadGate(inOutage));
+      await immediate();
+      if (inOutage === 'reject') running[1]?.resolve(1);
+      await immediate();
+      const before = running.length;
+      running[0]?.reject(new QuorateError('deadline-exceeded', 'no answer'));
+      await immediate();
+      assert.equal(running.length, before + 1);
+    },
+  );
+}

@@ -13,6 +13,13 @@ export class ReadGate {
   #first = 0;
   #end = 0;
   #weight = 0;
+  #successes = 0;
+  readonly #inOutage: 'reject' | 'wait';
+
+  /** `inOutage` says what becomes of the waiting queries when a running one fails in an outage. */
+  constructor(inOutage: 'reject' | 'wait') {
+    this.#inOutage = inOutage;
+  }
 
   /** `weigh` says for how many small reads the query counts, when its turn comes. The query's timeout should begin when it runs. */
   async run<Result>(weigh: () => number, query: () => Promise<Result>): Promise<Result> {
@@ -22,13 +29,15 @@ export class ReadGate {
     this.#waiting.set(this.#end++, waiting);
     this.#admit();
     await waiting.promise;
-    const end = this.#end;
+    const [end, successes] = [this.#end, this.#successes];
     try {
-      return await query();
+      const result = await query();
+      this.#successes += 1;
+      return result;
     } catch (error) {
+      const isOutage = error instanceof QuorateError && error.isOutage && this.#successes === successes;
       // Queries that have waited through this whole failure would each wait as long again.
-      if (error instanceof QuorateError && error.isOutage)
-        while (this.#first < end) this.#take().reject(error);
+      if (isOutage && this.#inOutage === 'reject') while (this.#first < end) this.#take().reject(error);
       throw error;
     } finally {
       this.#weight -= waiting.weight;

@@ -1,5 +1,5 @@
 // Reads of an index by position. The store reads only by key, so a read begins at a key whose position is known.
-import type { KeyValue, QuorateClient } from '@quorate/client';
+import { type KeyValue, type QuorateClient, QuorateError } from '@quorate/client';
 import { numberOf } from './given.ts';
 import type { QueueReader } from './queue-reader.ts';
 
@@ -27,7 +27,10 @@ export async function slice(
 ): Promise<{ entries: KeyValue[]; count: number }> {
   const { client, callOptions } = reader;
   const { count, revision } = await client.rangePage({ prefix }, { countOnly: true, ...callOptions });
-  const [start, end] = boundsOf(ranks, count);
+  const [givenStart, givenEnd] = boundsOf(ranks, count);
+  if (Number.isNaN(givenEnd))
+    throw new QuorateError('invalid-argument', `the end of a page must be a number, got ${ranks.end}`);
+  const [start, end] = [Math.floor(givenStart) || 0, Math.floor(givenEnd)];
   if (start >= end) return { entries: [], count };
   const [low, high] = ranks.isAscending ? [start, end] : [count - end, count - start];
   const costOf = ({ position }: Anchor): number => Math.max(high, position) - Math.min(low, position);
