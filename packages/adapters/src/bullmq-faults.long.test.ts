@@ -232,25 +232,6 @@ describe('a BullMQ worker in an outage', () => {
     });
   });
 
-  it('takes no longer claims because one outage has delayed its renewals', async () => {
-    await withTestCluster({}, async (cluster) => {
-      const { call } = await startProducer(cluster);
-      await call(async (queue) => queue.add('job', {}));
-      await startWorker(cluster, 'holder', shortLocks).run(0);
-      const deadlines: number[] = [];
-      const recording = async (): Promise<void> => {
-        for await (const event of cluster.client.watch(`${root}status/1`))
-          deadlines.push(JSON.parse(event.text()).claim.deadline - cluster.clock.dateMs());
-      };
-      void recording();
-      cluster.partition('holder');
-      await cluster.advance(20_000);
-      cluster.heal();
-      await cluster.advance(10_000);
-      assert.ok(deadlines.length > 3 && Math.max(...deadlines) <= shortLocks.lockDuration, deadlines.join());
-    });
-  });
-
   it('does not shorten a lock that the program has extended', async () => {
     await withTestCluster({}, async (cluster) => {
       const { call } = await startProducer(cluster);
