@@ -540,4 +540,16 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       ],
     },
   },
+  {
+    releases: ['0.9.0'],
+    file: 'bullmq-faults.long.test.ts',
+    kind: 'no-promise',
+    reason:
+      "The test counts the backend's calls of `transact`. Renewals of claims use other methods of the client.",
+    tests: {
+      'lets the jobs stall that the program has fetched and abandoned': [
+        { replace: "4, 'one claim and three renewals'", with: "1, 'one claim'" },
+      ],
+    },
+  },
 ];
