@@ -11,6 +11,8 @@ setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 const count = 1_000_000;
 const keyBytes = 30;
+/** It outlives its test, because V8 could otherwise free it during a later measurement. */
+const index = new KeyIndex();
 
 async function usedBytes(): Promise<number> {
   // V8 frees array buffers in the background, and finishes that at the next collection.
@@ -34,7 +36,6 @@ function report(context: TestContext, what: string, bytes: number, maxBytes: num
 }
 
 test('the memory of a key and of its older versions', async (context) => {
-  const index = new KeyIndex();
   const keyOf = (number: number): string => String((number * 7_919) % count).padStart(keyBytes, '0');
   let revision = 0;
   const next = () => ({ modRevision: ++revision, createRevision: 1, version: 1, position: revision });
