@@ -2,10 +2,21 @@ import { OptionNames } from '@quorate/client/internal';
 import type { IQueueBackend } from 'bullmq';
 import { QuorateBackend } from './bullmq/backend.ts';
 import { Breathers } from './bullmq/background/breathers.ts';
+import { storeOf } from './bullmq/store/prefix.ts';
 import { Queues } from './bullmq/queues.ts';
 import { adapterNames, type AdapterOptions, adapterSpellings } from './key-space.ts';
 import { positiveNumber } from './numeric-option.ts';
 import { warnOfPeerMajor } from './peer-version.ts';
+
+export {
+  abandonCopy,
+  type AbandonCopyOptions,
+  type CopiedQueue,
+  type CopyProgress,
+  copyQueues,
+  type CopyQueuesOptions,
+} from './bullmq/copy/copy-queues.ts';
+export type { SourceQueue } from './bullmq/copy/redis-queue.ts';
 
 export type QuorateBackendOptions = AdapterOptions & {
   /**
@@ -37,22 +48,14 @@ const backendOptions = new OptionNames<QuorateBackendOptions>(
 export function quorateBackend(options: QuorateBackendOptions): QuorateBackendFactory {
   backendOptions.check('quorateBackend', options, arguments[1]);
   warnOfPeerMajor('quorateBackend', 'bullmq', 6);
-  if (typeof options?.client?.transact !== 'function') {
-    throw new TypeError(
-      'the option `client` is missing: write quorateBackend({ client }), with a QuorateClient or member.client',
-    );
-  }
-  const { client, prefix = 'bullmq/', timeoutMs } = options;
+  const store = storeOf('quorateBackend', options);
+  const { client, timeoutMs } = options;
   const requestMs =
     timeoutMs === undefined
       ? null
       : Math.min(Math.ceil(positiveNumber('timeoutMs', timeoutMs, 'milliseconds')), 2 ** 31 - 1);
   const timeouts = { totalMs: requestMs ?? 15_000, requestMs };
-  const queues = new Queues(
-    prefix === '' ? client : client.namespace(prefix),
-    timeouts,
-    Breathers.of(client),
-  );
+  const queues = new Queues(store, timeouts, Breathers.of(client));
   return (name, settings, { blocking, withBlockingConnection } = {}) =>
     new QuorateBackend(
       queues,

@@ -19,10 +19,13 @@ async function holderOf({ tx, keys }: JobTable, id: string): Promise<Deduplicati
   return holderIn(await tx.get(keys.deduplication(id)), tx.now);
 }
 
+/** `until` decides. The TTL, which counts whole seconds, only removes the key afterwards. */
+export function ttlSecondsOf({ until }: Deduplication, now: number): number | undefined {
+  return until && Math.min(Math.ceil((until - now) / 1_000) + 1, ttlMaxSeconds);
+}
+
 function setHolder({ tx, keys }: JobTable, id: string, holder: Deduplication): void {
-  // `until` decides. The TTL, which counts whole seconds, only removes the key afterwards.
-  const ttlSeconds = holder.until && Math.min(Math.ceil((holder.until - tx.now) / 1_000) + 1, ttlMaxSeconds);
-  tx.put(keys.deduplication(id), JSON.stringify(holder), ttlSeconds);
+  tx.put(keys.deduplication(id), JSON.stringify(holder), ttlSecondsOf(holder, tx.now));
 }
 
 /** Gives the id to a job, for the time that the options ask for. */

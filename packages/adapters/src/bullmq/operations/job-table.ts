@@ -3,24 +3,22 @@ import { nameOf, optionOf, textOf } from '../store/given.ts';
 import {
   type Content,
   type Counters,
-  digits,
+  delayedOrder,
   type JobRecord,
   type Meta,
   nameIn,
   parseMeta,
-  priorityDigits,
+  prioritizedOrder,
   type QueueEvent,
   QueueKeys,
   type State,
   type Status,
+  waitingOrder,
 } from '../store/layout.ts';
 import { checkSize } from '../store/limits.ts';
 import { fromJson, getJson, type QueueTransaction } from '../store/queue-transaction.ts';
 import { convertStatus, dropNulls } from '../store/records.ts';
 import { Refusal } from './refusals.ts';
-
-/** Positions at the back of the waiting jobs count up from here, and those at the front count down. */
-const middlePosition = 4e15;
 
 /** Where a job is in the index of its state. */
 export type Slot = Pick<Status, 'state' | 'order'>;
@@ -106,19 +104,18 @@ export class JobTable {
   /** A slot among the jobs that can run. */
   async readySlot(priority: number | undefined, isFirst: boolean | undefined): Promise<Slot> {
     const position = await this.#advance('position');
-    if (priority)
-      return { state: 'prioritized', order: `${priorityDigits(priority)}-${digits(position, 12)}` };
-    return { state: 'waiting', order: digits(middlePosition + (isFirst ? -position : position)) };
+    if (priority) return { state: 'prioritized', order: prioritizedOrder(priority, position) };
+    return { state: 'waiting', order: waitingOrder(isFirst ? -position : position) };
   }
 
   /** A slot before all other jobs of this priority. */
   async frontSlot(priority: number | undefined): Promise<Slot> {
     if (!priority) return this.readySlot(0, true);
-    return { state: 'prioritized', order: `${priorityDigits(priority)}-${digits(0, 12)}` };
+    return { state: 'prioritized', order: prioritizedOrder(priority, 0) };
   }
 
   async delayedSlot(dueAt: number): Promise<Slot> {
-    return { state: 'delayed', order: `${digits(dueAt)}-${digits(await this.#advance('position'), 12)}` };
+    return { state: 'delayed', order: delayedOrder(dueAt, await this.#advance('position')) };
   }
 
   insert(id: string, content: Content, status: Status): Job {

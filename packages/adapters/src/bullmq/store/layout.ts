@@ -4,6 +4,12 @@ import { textOf } from './given.ts';
 
 export const layoutVersion = 1;
 
+/** Stands in place of the version while `copyQueues` writes a queue. Release 0.9.0 refuses it too, and quotes it in its error. */
+export const unfinishedCopy = '"unfinished copy" (run copyQueues again)';
+
+/** Positions at the back of the waiting jobs count up from here, and those at the front count down. */
+const middlePosition = 4e15;
+
 export const states = [
   'active',
   'delayed',
@@ -61,8 +67,13 @@ export type Content = {
 /** A job gets a key for its status only at the first change, which saves one version for each job. */
 export type JobRecord = Content & { readonly initial: Status };
 
-/** `fields` belong to BullMQ, such as `paused` and `concurrency`. */
-export type Meta = { readonly layout: number; readonly fields: Readonly<Record<string, string>> };
+export type Meta = {
+  readonly layout: number | typeof unfinishedCopy;
+  /** These belong to BullMQ, such as `paused` and `concurrency`. */
+  readonly fields: Readonly<Record<string, string>>;
+  /** What `copyQueues` has brought from Redis. It outlives those jobs, so that a second copy cannot run them again. */
+  readonly copied?: { readonly digest: string; readonly jobs: number };
+};
 
 /** The last job id and the last position in an index that were handed out. */
 export type Counters = { readonly id: number; readonly position: number };
@@ -233,6 +244,19 @@ export function numberIn(key: string): number {
   return Number.parseInt(key.slice(key.lastIndexOf('/', end - 1) + 1, end), 10);
 }
 
+/** A negative position sorts before all positive ones. */
+export function waitingOrder(position: number): string {
+  return digits(middlePosition + position);
+}
+
+export function prioritizedOrder(priority: number, position: number): string {
+  return `${priorityDigits(priority)}-${digits(position, 12)}`;
+}
+
+export function delayedOrder(dueAt: number, position: number): string {
+  return `${digits(dueAt)}-${digits(position, 12)}`;
+}
+
 /** The position that a delayed job got when it was delayed. */
 export function positionOfDelayed({ order }: Status): number {
   return Number(order.slice(order.indexOf('-') + 1));
@@ -281,10 +305,15 @@ export function parseEvents(text: string): [name: string, text: string][][] {
   );
 }
 
-/** Parses a queue's `meta`. Throws if a later release has changed the queue's layout. */
+/** Parses a queue's `meta`. Throws if its copy is unfinished, or if a later release has changed its layout. */
 export function parseMeta(keys: QueueKeys, text: string | null): Meta {
   const meta = text === null ? { layout: layoutVersion, fields: {} } : (JSON.parse(text) as Meta);
   if (meta.layout === layoutVersion) return meta;
+  if (meta.layout === unfinishedCopy) {
+    throw new Error(
+      `the queue ${keys.name} is closed, because its copy from Redis is unfinished: wait for copyQueues, run it again, or call abandonCopy`,
+    );
+  }
   throw new Error(
     `the queue ${keys.name} is stored in layout ${meta.layout}, but this release of Quorate reads only layout ${layoutVersion}: upgrade Quorate`,
   );

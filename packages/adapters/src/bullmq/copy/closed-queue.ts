@@ -1,0 +1,155 @@
+// The target of a copy. A queue is closed while it is written: no release of Quorate then claims or adds its jobs.
+import {
+  type CallOptions,
+  compare,
+  type Comparison,
+  type Operation,
+  operation,
+  type QuorateClient,
+} from '@quorate/client';
+import { isLocked } from '../operations/job-table.ts';
+import { commitIf } from '../runner/checked-commit.ts';
+import {
+  type Counters,
+  type JobRecord,
+  layoutVersion,
+  type Meta,
+  type QueueKeys,
+  type Status,
+  unfinishedCopy,
+} from '../store/layout.ts';
+import type { Entry } from './reading.ts';
+
+/** A batch ends when it has reached one of these, unless its one entry is larger. */
+const batchMax = { keys: 1_000, bytes: 512 * 1024 };
+/** The most keys that one commit deletes, so that other requests need not wait for long. */
+const deletionKeys = 5_000;
+
+export type Store = { readonly client: QuorateClient; readonly callOptions: CallOptions };
+
+/** The `meta` of some queues at one revision. `modRevision` is 0 for a queue without that key. */
+export async function readMetas(
+  { client, callOptions }: Store,
+  queues: readonly QueueKeys[],
+): Promise<{
+  readonly revision: number;
+  readonly metas: { readonly meta: Meta | null; readonly modRevision: number }[];
+}> {
+  const { revision } = await client.rangePage({ key: 'meta' }, { countOnly: true, ...callOptions });
+  const entries = await client.getMany(
+    queues.map((keys) => keys.meta),
+    { revision, chunked: true, ...callOptions },
+  );
+  const metas = entries.map((entry) => ({
+    meta: entry && (JSON.parse(entry.text()) as Meta),
+    modRevision: entry?.modRevision ?? 0,
+  }));
+  return { revision, metas };
+}
+
+/** Why a copy must not replace this queue, or null. It may have what a service leaves by starting: settings, schedulers and their jobs. */
+export async function findObstacle(
+  { client, callOptions }: Store,
+  keys: QueueKeys,
+  meta: Meta | null,
+  revision: number,
+): Promise<string | null> {
+  if (meta?.layout === unfinishedCopy) return null;
+  if (meta !== null && meta.layout !== layoutVersion)
+    return `Quorate has it in layout ${meta.layout}: upgrade Quorate`;
+  const remedy = 'let workers drain Redis instead, or start over by obliterating the queue in Quorate';
+  if ((meta?.copied?.jobs ?? 0) > 0)
+    return `it has been copied before, and has changed on Redis since, so a second copy could run jobs twice: ${remedy}`;
+  const options = { revision, ...callOptions };
+  for await (const entry of client.range({ prefix: keys.job('') }, options))
+    if ((JSON.parse(entry.text()) as JobRecord).initial.schedulerId === undefined)
+      return `it has jobs in Quorate already: ${remedy}`;
+  for await (const entry of client.range({ prefix: keys.status('') }, options))
+    if (isLocked(JSON.parse(entry.text()) as Status, Date.now()))
+      return 'a worker is running one of its jobs in Quorate: stop that worker';
+  return null;
+}
+
+/** Closes all queues in one commit, unless one has changed since `revision`. That ends any other copy into them. */
+export async function closeQueues(
+  store: Store,
+  queues: readonly QueueKeys[],
+  revision: number,
+): Promise<ClosedQueue[]> {
+  const meta = JSON.stringify({ layout: unfinishedCopy, fields: {} } satisfies Meta);
+  const counters = JSON.stringify({ id: 0, position: 0 } satisfies Counters);
+  const closedAt = await commit(
+    store,
+    queues.map((keys) => compare({ prefix: keys.root }, 'modRevision', '<', revision + 1)),
+    // A large flow does not check the `meta` of all its queues, but it checks their counters.
+    queues.flatMap((keys) => [operation.put(keys.meta, meta), operation.put(keys.counters, counters)]),
+  );
+  return queues.map((keys) => {
+    const guards = [keys.meta, keys.counters].map((key) => compare(key, 'modRevision', '=', closedAt));
+    return new ClosedQueue(store, keys, guards);
+  });
+}
+
+/** Rejects if a condition fails. Otherwise resolves to the revision. */
+export async function commit(
+  { client, callOptions }: Store,
+  conditions: readonly Comparison[],
+  writes: readonly Operation[],
+): Promise<number> {
+  const revision = await commitIf(client, conditions, writes, { key: 'meta', ...callOptions });
+  if (revision !== null) return revision;
+  throw new Error('another process has changed these queues in Quorate: stop it, and try again');
+}
+
+/** Writes a closed queue. Each commit checks `guards`, which fail once another call has taken the queue over. */
+export class ClosedQueue {
+  readonly keys: QueueKeys;
+  readonly guards: readonly Comparison[];
+  readonly #store: Store;
+  /** A transaction must not write a key twice, and a damaged queue on Redis can list a job twice. */
+  readonly #batch = new Map<string, Operation>();
+  #batchBytes = 0;
+
+  constructor(store: Store, keys: QueueKeys, guards: readonly Comparison[]) {
+    this.#store = store;
+    this.keys = keys;
+    this.guards = guards;
+  }
+
+  /** Deletes all but the guarded keys, and the clients and events, which belong to running processes. */
+  async clear(): Promise<void> {
+    const { client, callOptions } = this.#store;
+    const { root, clients, counters, events, meta } = this.keys;
+    // In a key, `0` is the character after `/`.
+    const after = (key: string): string => (key.endsWith('/') ? `${key.slice(0, -1)}0` : `${key}\0`);
+    const kept = [clients, counters, events, meta];
+    const starts = [root, ...kept.map(after)];
+    for (const [index, to] of [...kept, after(root)].entries()) {
+      const from = starts[index] as string;
+      for (;;) {
+        const { items } = await client.rangePage(
+          { from, to },
+          { keysOnly: true, limit: deletionKeys, ...callOptions },
+        );
+        const last = items.at(-1);
+        if (last === undefined) break;
+        await commit(this.#store, this.guards, [operation.deleteRange({ from, to: `${last.keyText()}\0` })]);
+      }
+    }
+  }
+
+  async write(entries: readonly Entry[]): Promise<void> {
+    for (const { key, value, ttlSeconds } of entries) {
+      const bytes = Buffer.byteLength(key) + Buffer.byteLength(value);
+      if (this.#batch.size === batchMax.keys || this.#batchBytes + bytes > batchMax.bytes) await this.flush();
+      this.#batch.set(key, operation.put(key, value, ttlSeconds === undefined ? {} : { ttlSeconds }));
+      this.#batchBytes += bytes;
+    }
+  }
+
+  async flush(): Promise<void> {
+    if (this.#batch.size > 0) await commit(this.#store, this.guards, [...this.#batch.values()]);
+    this.#batch.clear();
+    this.#batchBytes = 0;
+  }
+}

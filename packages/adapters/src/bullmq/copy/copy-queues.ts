@@ -1,0 +1,277 @@
+// A copy reads Redis twice. The first pass only checks. The second writes into closed queues, which one commit then opens.
+import { createHash } from 'node:crypto';
+import { compare, operation } from '@quorate/client';
+import { OptionNames } from '@quorate/client/internal';
+import { adapterNames, type AdapterOptions, adapterSpellings } from '../../key-space.ts';
+import { type Counters, layoutVersion, type Meta, QueueKeys, unfinishedCopy } from '../store/layout.ts';
+import { storeOf } from '../store/prefix.ts';
+import { ClosedQueue, closeQueues, commit, findObstacle, readMetas, type Store } from './closed-queue.ts';
+import { jobEntries } from './job-entries.ts';
+import { queueEntries } from './queue-entries.ts';
+import { Reading } from './reading.ts';
+import { pairsOf, RedisQueue, type SourceQueue } from './redis-queue.ts';
+
+export type CopyQueuesOptions = AdapterOptions & {
+  /** The queues on Redis: `new Queue(name, { connection, skipMetasUpdate: true }, createRedisBackend)`. The copy does not close them. */
+  readonly from: readonly SourceQueue[];
+  /** Called after every 1,000 jobs, and at the end of each queue. */
+  readonly onProgress?: (progress: CopyProgress) => void;
+  /** Ends the copy. If it has begun to write, the queues stay closed. */
+  readonly signal?: AbortSignal;
+};
+
+export type CopyProgress = {
+  /** All queues are checked before the first is copied. */
+  readonly step: 'check' | 'copy';
+  /** BullMQ's qualified name, such as `bull:mail`. */
+  readonly queue: string;
+  /** The jobs of this queue that the step has read, of `total`. */
+  readonly jobs: number;
+  readonly total: number;
+};
+
+export type CopiedQueue = {
+  /** BullMQ's qualified name, such as `bull:mail`. */
+  readonly name: string;
+  readonly jobs: number;
+  readonly counts: Readonly<
+    Record<'waiting' | 'prioritized' | 'delayed' | 'waiting-children' | 'completed' | 'failed', number>
+  >;
+  readonly schedulers: number;
+  /** The ids of the jobs that were active without a lock. They are now first among the waiting jobs. */
+  readonly requeued: readonly string[];
+  /** The ids that Redis lists without having their jobs. They are left out. */
+  readonly withoutData: readonly string[];
+  /** True if an earlier call has copied all this, so that this call has left the queue as it is. */
+  readonly wasCopiedBefore: boolean;
+};
+
+export type AbandonCopyOptions = AdapterOptions & {
+  /** The queues' names, such as `mail`. With BullMQ's option `prefix`, give qualified names, such as `app:mail`. */
+  readonly queues: readonly string[];
+  readonly signal?: AbortSignal;
+};
+
+const spellings = { spellings: adapterSpellings };
+const copyOptions = new OptionNames<CopyQueuesOptions>(
+  { ...adapterNames, from: true, onProgress: true, signal: true },
+  spellings,
+);
+const abandonOptions = new OptionNames<AbandonCopyOptions>(
+  { ...adapterNames, queues: true, signal: true },
+  spellings,
+);
+
+const progressJobs = 1_000;
+/** The error's message lists this many problems, and its field `problems` has all. */
+const listedProblemsMax = 50;
+
+/** What one pass has found in a queue. Two passes with the same `digest` have seen the same. */
+type Pass = {
+  readonly reading: Reading;
+  readonly digest: string;
+  readonly fields: Meta['fields'];
+  readonly counters: Counters;
+  readonly exists: boolean;
+};
+
+/**
+ * Copies whole queues of BullMQ from Redis or Valkey, whose workers and producers must have stopped. It never writes to
+ * Redis, and does not copy events. `client` and `prefix` are those of `quorateBackend`.
+ *
+ * It first checks everything. If anything cannot be copied, it writes nothing, and rejects with an error whose `problems` lists all.
+ * A queue runs no job and takes no add until all queues are whole. After a failure, call this again, or call `abandonCopy`.
+ */
+export async function copyQueues(
+  options: CopyQueuesOptions,
+): Promise<{ readonly queues: readonly CopiedQueue[] }> {
+  copyOptions.check('copyQueues', options, arguments[1]);
+  const store = targetOf('copyQueues', options);
+  const { sources, problems } = await openSources(options);
+  const names = sources.map(({ keys }) => keys.name);
+  const stamps = await Promise.all(sources.map(async (source) => source.glance()));
+  const checks: Pass[] = [];
+  for (const source of sources) checks.push(await readQueue(new Reading(source, names), options));
+  if (checks.length > 0 && !checks.some(({ exists }) => exists))
+    problems.push(
+      'Redis has none of these queues: check their names, their prefix and the number of the database',
+    );
+
+  const { revision, metas } = await readMetas(
+    store,
+    sources.map(({ keys }) => keys),
+  );
+  const due: Pass[] = [];
+  for (const [index, check] of checks.entries()) {
+    const meta = metas[index]?.meta ?? null;
+    if (meta?.copied?.digest === check.digest) continue;
+    const { keys } = check.reading.source;
+    const obstacle = await findObstacle(store, keys, meta, revision);
+    if (obstacle !== null) problems.push(`${keys.name}: ${obstacle}`);
+    due.push(check);
+  }
+  refuse('copyQueues has copied nothing', [
+    ...problems,
+    ...checks.flatMap(({ reading }) => reading.problems),
+  ]);
+
+  const isUnchanged = async (): Promise<boolean> => {
+    const glances = await Promise.all(sources.map(async (source) => source.glance()));
+    return glances.every(({ stamp }, index) => stamp === stamps[index]?.stamp);
+  };
+  if (!(await isUnchanged())) throw sourceChanged('Nothing has been copied');
+  if (due.length > 0) await writeQueues(store, due, revision, options, isUnchanged);
+  return { queues: checks.map((check) => reportOf(check.reading, !due.includes(check))) };
+}
+
+async function writeQueues(
+  store: Store,
+  checks: readonly Pass[],
+  revision: number,
+  options: CopyQueuesOptions,
+  isUnchanged: () => Promise<boolean>,
+): Promise<void> {
+  const stayClosed = 'The queues in Quorate stay closed until then, or until you call abandonCopy';
+  const targets = await closeQueues(
+    store,
+    checks.map(({ reading }) => reading.source.keys),
+    revision,
+  );
+  for (const [index, target] of targets.entries()) {
+    const { reading, digest } = checks[index] as Pass;
+    await target.clear();
+    const copy = await readQueue(new Reading(reading.source, reading.names), options, target);
+    if (copy.digest !== digest || copy.reading.problems.length > 0) throw sourceChanged(stayClosed);
+  }
+  // The digests miss a change to a job that the second pass has read already.
+  if (!(await isUnchanged())) throw sourceChanged(stayClosed);
+  const openings = checks.flatMap(({ reading: { source, jobs }, digest, fields, counters }) => [
+    operation.put(
+      source.keys.meta,
+      JSON.stringify({ layout: layoutVersion, fields, copied: { digest, jobs } } satisfies Meta),
+    ),
+    operation.put(source.keys.counters, JSON.stringify(counters)),
+  ]);
+  await commit(
+    store,
+    targets.flatMap(({ guards }) => guards),
+    openings,
+  );
+}
+
+/**
+ * Gives up an unfinished copy: deletes what it has written, and leaves empty queues that work. It also works in a full store.
+ * If one of the queues is not closed by a copy, it rejects and changes nothing.
+ */
+export async function abandonCopy(options: AbandonCopyOptions): Promise<void> {
+  abandonOptions.check('abandonCopy', options, arguments[1]);
+  const store = targetOf('abandonCopy', options);
+  const names = options.queues;
+  if (!Array.isArray(names) || names.length === 0 || names.some((name) => typeof name !== 'string'))
+    throw new TypeError("abandonCopy: `queues` must list the queues' names, such as ['mail']");
+  const qualified = new Set(names.map((name: string) => (name.includes(':') ? name : `bull:${name}`)));
+  const queues = Array.from(qualified, (name) => new QueueKeys(name));
+  const { metas } = await readMetas(store, queues);
+  const open = queues.filter((_, index) => metas[index]?.meta?.layout !== unfinishedCopy);
+  refuse(
+    'abandonCopy has changed nothing',
+    open.map(({ name }) => `${name}: it has no unfinished copy`),
+  );
+  const targets = queues.map(
+    (keys, index) =>
+      new ClosedQueue(store, keys, [compare(keys.meta, 'modRevision', '=', metas[index]?.modRevision ?? 0)]),
+  );
+  const guards = targets.flatMap((target) => target.guards);
+  // Deleting the counters ends a copy that is still running. A full store would refuse a put.
+  await commit(
+    store,
+    guards,
+    queues.map((keys) => operation.delete(keys.counters)),
+  );
+  for (const target of targets) await target.clear();
+  await commit(
+    store,
+    guards,
+    queues.map((keys) => operation.delete(keys.meta)),
+  );
+}
+
+function targetOf(caller: string, options: AbandonCopyOptions | CopyQueuesOptions): Store {
+  return { client: storeOf(caller, options), callOptions: options.signal ? { signal: options.signal } : {} };
+}
+
+async function openSources({
+  from,
+  signal,
+}: CopyQueuesOptions): Promise<{ sources: RedisQueue[]; problems: string[] }> {
+  const example = 'new Queue(name, { connection, skipMetasUpdate: true }, createRedisBackend)';
+  if (!Array.isArray(from) || from.length === 0)
+    throw new TypeError(`copyQueues: \`from\` must be a list of queues, each made with ${example}`);
+  const sources = new Map<string, RedisQueue>();
+  const problems: string[] = [];
+  for (const [index, queue] of (from as readonly SourceQueue[]).entries()) {
+    const source = await RedisQueue.open(queue, signal);
+    const name = queue?.qualifiedName ?? `from[${index}]`;
+    if (source === null)
+      problems.push(`${name}: this is no queue of BullMQ 6 on Redis: make it with ${example}`);
+    else if (sources.has(name)) problems.push(`${name}: \`from\` has this queue twice`);
+    else sources.set(name, source);
+  }
+  return { sources: [...sources.values()], problems };
+}
+
+/** Reads a whole queue, and writes it if there is a target. */
+async function readQueue(
+  reading: Reading,
+  { onProgress }: CopyQueuesOptions,
+  target?: ClosedQueue,
+): Promise<Pass> {
+  const { source } = reading;
+  const { jobs: total } = await source.glance();
+  const progress = { step: target === undefined ? 'check' : 'copy', queue: source.keys.name } as const;
+  const [meta, lastId] = await source.read<[string[], string | null]>(['HGETALL', 'meta'], ['GET', 'id']);
+  const fields = pairsOf(meta);
+  // Every `new Queue` writes these two fields, unless it has `skipMetasUpdate`.
+  const settings = fields
+    .filter(([name]) => name !== 'version' && name !== 'opts.maxLenEvents')
+    .map(String)
+    .sort();
+  const hash = createHash('sha256').update(JSON.stringify([settings, lastId]));
+  let reported = 0;
+  for (const part of [jobEntries, queueEntries]) {
+    for await (const entries of part(reading)) {
+      for (const { key, value, isTimed } of entries) if (!isTimed) hash.update(`${key}\n${value}\n`);
+      await target?.write(entries);
+      if (reading.jobs - reported < progressJobs) continue;
+      reported = reading.jobs;
+      onProgress?.({ ...progress, jobs: reported, total });
+    }
+  }
+  await target?.flush();
+  onProgress?.({ ...progress, jobs: reading.jobs, total: reading.jobs });
+  const counters = { id: Number(lastId), position: reading.jobs };
+  const exists = Boolean(lastId) || settings.length > 0 || total > 0;
+  return { reading, digest: hash.digest('hex'), fields: Object.fromEntries(fields), counters, exists };
+}
+
+function reportOf(
+  { source, jobs, counts, schedulers, requeued, withoutData }: Reading,
+  wasCopiedBefore: boolean,
+): CopiedQueue {
+  return { name: source.keys.name, jobs, counts, schedulers, requeued, withoutData, wasCopiedBefore };
+}
+
+function sourceChanged(consequence: string): Error {
+  return new Error(
+    `the queues have changed on Redis during the copy: stop their workers and producers, and run copyQueues again. ${consequence}.`,
+  );
+}
+
+/** Throws if there is a problem. */
+function refuse(heading: string, problems: readonly string[]): void {
+  if (problems.length === 0) return;
+  const lines = problems.slice(0, listedProblemsMax).map((problem) => `\n- ${problem}`);
+  const rest = problems.length - lines.length;
+  const message = `${heading}:${lines.join('')}${rest > 0 ? `\n- and ${rest} more, which are in this error's field \`problems\`` : ''}`;
+  throw Object.assign(new Error(message), { problems });
+}

@@ -1,0 +1,125 @@
+// Turns what a queue on Redis has besides its jobs into keys of the layout.
+import { ttlSecondsOf } from '../operations/deduplication.ts';
+import { optionOf } from '../store/given.ts';
+import type { Deduplication, Limiter, Metrics, Scheduler, Successor } from '../store/layout.ts';
+import { checkSize } from '../store/limits.ts';
+import type { Entry, Reading } from './reading.ts';
+import { type Member, pairsOf } from './redis-queue.ts';
+
+/** One commit must hold a scheduler and its next job, and each has the template. */
+const templateMaxKiB = 690;
+
+export async function* queueEntries(reading: Reading): AsyncGenerator<Entry[], void> {
+  const { source } = reading;
+  for await (const page of source.members('repeat')) {
+    const hashes = source.readEach<Member, [string[]]>(page, ({ id }) => [['HGETALL', `repeat:${id}`]]);
+    for await (const [member, [fields]] of hashes)
+      yield reading.convert(`scheduler ${member.id}`, () => schedulerEntries(reading, member, fields));
+  }
+  yield* deduplicationEntries(reading);
+  yield* metricsEntries(reading);
+  const [count, ms] = await source.read<[string, number]>(['GET', 'limiter'], ['PTTL', 'limiter']);
+  const window: Limiter = { count: Number(count), until: Date.now() + ms };
+  if (ms > 0) yield [{ key: source.keys.limiter, value: JSON.stringify(window), isTimed: true }];
+}
+
+function schedulerEntries(reading: Reading, { id, score: next }: Member, fields: string[]): Entry[] {
+  const { source } = reading;
+  // BullMQ deletes such a leftover when it lists the schedulers. The oldest repeatable jobs have their rules in the id.
+  if (fields.length === 0 && id.split(':').length < 5) return [];
+  const hash: Record<string, string | undefined> = Object.fromEntries(pairsOf(fields));
+  // BullMQ too recognizes a scheduler by its count of iterations.
+  if (hash['ic'] === undefined) {
+    throw new Error(
+      `this is a \`repeat\` job of BullMQ 5, named ${hash['name'] ?? id.split(':')[0]}, which version 6 cannot run: on version 5, replace it with upsertJobScheduler, and remove it with removeRepeatableByKey`,
+    );
+  }
+  const value = JSON.stringify({
+    name: hash['name'] ?? '',
+    pattern: hash['pattern'],
+    tz: hash['tz'],
+    every: optionOf(hash['every']),
+    limit: optionOf(hash['limit']),
+    startDate: optionOf(hash['startDate']),
+    endDate: optionOf(hash['endDate']),
+    offset: optionOf(hash['offset']),
+    data: JSON.parse(hash['data'] || '{}'),
+    opts: source.decodeOptions(hash['opts']),
+    next,
+    iterations: Number(hash['ic']),
+  } satisfies Scheduler);
+  const bytes = Buffer.byteLength(value);
+  if (bytes > templateMaxKiB * 1024)
+    throw new Error(
+      `the limit for a scheduler's template is ${templateMaxKiB} KiB, but this one has ${bytes} bytes`,
+    );
+  reading.schedulers += 1;
+  return [
+    { key: source.keys.scheduler(id), value },
+    { key: source.keys.schedule({ id, next }), value: '' },
+  ];
+}
+
+async function* deduplicationEntries(reading: Reading): AsyncGenerator<Entry[], void> {
+  const { source } = reading;
+  // A deduplication id with a TTL outlives its job, so only a scan finds them all.
+  const names = await source.scan('d[en]:*');
+  const idsOf = (start: string): string[] =>
+    names.filter((name) => name.startsWith(start)).map((name) => name.slice(start.length));
+  const holders = source.readEach<string, [string | null, number]>(idsOf('de:'), (id) => [
+    ['GET', `de:${id}`],
+    ['PTTL', `de:${id}`],
+  ]);
+  for await (const [id, [jobId, ms]] of holders) {
+    if (!jobId) continue;
+    const now = Date.now();
+    const holder: Deduplication = { jobId, until: ms < 0 ? undefined : now + ms };
+    const ttlSeconds = ttlSecondsOf(holder, now);
+    yield [
+      { key: source.keys.deduplication(id), value: JSON.stringify(holder), ttlSeconds, isTimed: ms >= 0 },
+    ];
+  }
+  const successors = source.readEach<string, [(string | null)[]]>(idsOf('dn:'), (id) => [
+    ['HMGET', `dn:${id}`, 'jid', 'name', 'data', 'opts', 'pk'],
+  ]);
+  for await (const [id, [[jobId, name, data, opts, parent]]] of successors) {
+    yield reading.convert(`deduplication id ${id}`, () => {
+      if (parent || !jobId)
+        throw new Error(
+          'the job that keepLastIfActive holds back has a parent or no id: let the active job finish on Redis',
+        );
+      const successor: Successor = {
+        id: jobId,
+        name: name ?? '',
+        data: JSON.parse(data || '{}'),
+        opts: source.decodeOptions(opts),
+      };
+      const value = JSON.stringify(successor);
+      checkSize('name, data and options', value);
+      return [{ key: source.keys.successor(id), value }];
+    });
+  }
+}
+
+async function* metricsEntries({ source }: Reading): AsyncGenerator<Entry[], void> {
+  for (const state of ['completed', 'failed'] as const) {
+    const [head, minutes] = await source.read<[(string | null)[], string[]]>(
+      ['HMGET', `metrics:${state}`, 'count', 'prevCount', 'prevTS'],
+      ['LRANGE', `metrics:${state}:data`, 0, -1],
+    );
+    const [count = 0, previousCount = 0, previousTime = 0] = head.map(Number);
+    if (count === 0) continue;
+    const metrics: Metrics = {
+      count,
+      previousCount,
+      previousTime,
+      end: minutes.length,
+      length: minutes.length,
+    };
+    yield [{ key: source.keys.metrics(state), value: JSON.stringify(metrics) }];
+    // Redis has the newest minute first.
+    yield minutes
+      .reverse()
+      .flatMap((value, number) => (value === '0' ? [] : { key: source.keys.minute(state, number), value }));
+  }
+}

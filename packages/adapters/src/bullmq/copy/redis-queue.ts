@@ -1,0 +1,189 @@
+import { addAbortListener } from 'node:events';
+import { clearTimeout, setTimeout } from 'node:timers';
+import type { JobsOptions } from 'bullmq';
+import { QueueKeys, type State } from '../store/layout.ts';
+
+/** A `Queue` of BullMQ 6 that was made with `createRedisBackend`. */
+export type SourceQueue = {
+  readonly qualifiedName: string;
+  readonly toKey: (type: string) => string;
+  getBackend(): unknown;
+};
+
+/** The part of BullMQ's `IRedisClient` that each of its drivers implements in the same way. */
+type ScriptRunner = {
+  defineCommand(name: string, definition: { readonly numberOfKeys: number; readonly lua: string }): void;
+  runCommand(name: string, args: string[]): Promise<unknown>;
+};
+
+/** A key that is text is a name within the queue, such as `wait`. */
+export type Command = readonly [
+  name: string,
+  key: string | { readonly whole: string },
+  ...args: (string | number)[],
+];
+
+/** Redis' lists of jobs, in the order of running, and the state that each gives its jobs. BullMQ 5 moves `wait` to `paused`. */
+export const lists = {
+  active: 'waiting',
+  paused: 'waiting',
+  wait: 'waiting',
+  prioritized: 'prioritized',
+  delayed: 'delayed',
+  'waiting-children': 'waiting-children',
+  failed: 'failed',
+  completed: 'completed',
+} as const satisfies Record<string, State>;
+export type List = keyof typeof lists;
+export const listNames = Object.keys(lists) as List[];
+
+export type Member = { readonly id: string; readonly score: number };
+
+const pageItems = 250;
+/** BullMQ's connections wait for a missing server without a limit. */
+const replyTimeoutMs = 60_000;
+
+/**
+ * Runs groups of commands, and stops after the group that takes the replies beyond 1 MiB. We use a script because BullMQ's
+ * client has no call for some commands, such as PTTL. In Redis Cluster, the script runs on the node that has the queue.
+ */
+const lua = `
+local groups, bytes = {}, 0
+for i, commands in ipairs(cjson.decode(ARGV[1])) do
+  groups[i] = {}
+  for j, command in ipairs(commands) do
+    local reply = redis.call(unpack(command))
+    groups[i][j] = reply
+    for _, part in ipairs(type(reply) == 'table' and reply or {reply}) do
+      if type(part) == 'string' then bytes = bytes + #part end
+    end
+  end
+  if bytes > 1048576 then break end
+end
+return groups`;
+
+/** Reads one queue on Redis. It avoids BullMQ's getters, because some of them write, and they hide the list `paused`. */
+export class RedisQueue {
+  /** The names of the queue's keys in Quorate. */
+  readonly keys: QueueKeys;
+  readonly #queue: SourceQueue;
+  readonly #redis: ScriptRunner;
+  readonly #signal: AbortSignal | undefined;
+
+  private constructor(queue: SourceQueue, redis: ScriptRunner, signal: AbortSignal | undefined) {
+    this.keys = new QueueKeys(queue.qualifiedName);
+    this.#queue = queue;
+    this.#redis = redis;
+    this.#signal = signal;
+  }
+
+  /** Resolves to null if this is no queue of BullMQ 6 on Redis. */
+  static async open(queue: SourceQueue, signal: AbortSignal | undefined): Promise<RedisQueue | null> {
+    const backend = queue?.getBackend?.() as { client?: Promise<ScriptRunner> } | undefined;
+    const redis = await inTime(Promise.resolve(backend?.client), signal);
+    if (typeof redis?.defineCommand !== 'function') return null;
+    redis.defineCommand('quorateRead', { numberOfKeys: 1, lua });
+    return new RedisQueue(queue, redis, signal);
+  }
+
+  /** BullMQ shortens the names of some options on Redis. */
+  decodeOptions(text: string | null | undefined): JobsOptions {
+    const { Job } = this.#queue as unknown as { Job: { optsFromJSON(text: string): JobsOptions } };
+    return Job.optsFromJSON(text || '{}');
+  }
+
+  async read<Replies extends unknown[]>(...commands: Command[]): Promise<Replies> {
+    return (await this.#run([commands.map((command) => this.#spell(command))]))[0] as Replies;
+  }
+
+  /** Yields each item with the replies to its commands. It holds about 1 MiB of replies at a time. */
+  async *readEach<Item, Replies extends unknown[]>(
+    items: readonly Item[],
+    commandsOf: (item: Item) => Command[],
+  ): AsyncGenerator<[Item, Replies], void> {
+    for (let next = 0; next < items.length; ) {
+      const page = items.slice(next, next + pageItems);
+      const groups = await this.#run(page.map((item) => commandsOf(item).map((each) => this.#spell(each))));
+      for (const replies of groups) yield [items[next++] as Item, replies as Replies];
+    }
+  }
+
+  /** Yields the pages of a list or sorted set, with the member that is next in line first. */
+  async *members(name: List | 'repeat'): AsyncGenerator<Member[], void> {
+    for (let start = 0; ; start += pageItems) {
+      const end = start + pageItems - 1;
+      const isList = isPlainList(name);
+      const [reply] = await this.read<[string[]]>(
+        isList ? ['LRANGE', name, -1 - end, -1 - start] : ['ZRANGE', name, start, end, 'WITHSCORES'],
+      );
+      const page = isList
+        ? reply.reverse().map((id) => ({ id, score: 0 }))
+        : pairsOf(reply).map(([id, score]) => ({ id, score: Number(score) }));
+      // Older releases of BullMQ put markers among the waiting jobs.
+      yield isList ? page.filter(({ id }) => !id.startsWith('0:')) : page;
+      if (page.length < pageItems) return;
+    }
+  }
+
+  /** The sorted names of the queue's keys that match a pattern. This visits the whole database. */
+  async scan(pattern: string): Promise<string[]> {
+    const root = this.#queue.toKey('');
+    const match = root.replaceAll(/[\\*?[\]]/g, '\\$&') + pattern;
+    const names = new Set<string>();
+    for (let cursor = '0'; ; ) {
+      const [replies] = await this.#run([[['SCAN', cursor, 'MATCH', match, 'COUNT', '5000']]]);
+      const [[next, keys]] = replies as [[string, string[]]];
+      for (const key of keys) names.add(key.slice(root.length));
+      if (next === '0') return [...names].sort();
+      cursor = next;
+    }
+  }
+
+  /** `stamp` changes with nearly every call that changes the queue. `jobs` includes markers. */
+  async glance(): Promise<{ readonly stamp: string; readonly jobs: number }> {
+    const replies = await this.read(
+      ['GET', 'id'],
+      ['XREVRANGE', 'events', '+', '-', 'COUNT', 1],
+      ...listNames.map((list): Command => [isPlainList(list) ? 'LLEN' : 'ZCARD', list]),
+    );
+    const jobs = (replies.slice(2) as number[]).reduce((sum, length) => sum + length, 0);
+    return { stamp: JSON.stringify(replies), jobs };
+  }
+
+  #spell([name, key, ...args]: Command): string[] {
+    return [name, typeof key === 'string' ? this.#queue.toKey(key) : key.whole, ...args.map(String)];
+  }
+
+  async #run(groups: readonly (readonly string[])[][]): Promise<unknown[][]> {
+    const args = [this.#queue.toKey('meta'), JSON.stringify(groups)];
+    return (await inTime(this.#redis.runCommand('quorateRead', args), this.#signal)) as unknown[][];
+  }
+}
+
+function isPlainList(name: List | 'repeat'): boolean {
+  return name !== 'repeat' && lists[name] === 'waiting';
+}
+
+/** Redis sends a hash, or members with their scores, as one flat list. */
+export function pairsOf(reply: readonly string[]): [string, string][] {
+  return Array.from(
+    { length: reply.length / 2 },
+    (_, index) => reply.slice(2 * index, 2 * index + 2) as [string, string],
+  );
+}
+
+async function inTime<Reply>(reply: Promise<Reply>, signal: AbortSignal | undefined): Promise<Reply> {
+  let timer: NodeJS.Timeout | undefined;
+  let listener: Disposable | undefined;
+  try {
+    return await new Promise<Reply>((resolve, reject) => {
+      const message = `Redis has not answered within ${replyTimeoutMs} ms: check the option \`connection\` of the queues in \`from\``;
+      timer = setTimeout(() => reject(new Error(message)), replyTimeoutMs);
+      listener = signal && addAbortListener(signal, () => reject(signal.reason));
+      reply.then(resolve, reject);
+    });
+  } finally {
+    clearTimeout(timer);
+    listener?.[Symbol.dispose]();
+  }
+}

@@ -1,0 +1,15 @@
+import type { QuorateClient } from '@quorate/client';
+import type { AdapterOptions } from '../../key-space.ts';
+
+export const defaultPrefix = 'bullmq/';
+
+/** The namespace that has the queues' keys. `caller` is the name of the function that got the options. */
+export function storeOf(caller: string, options: AdapterOptions): QuorateClient {
+  if (typeof options?.client?.transact !== 'function') {
+    throw new TypeError(
+      `the option \`client\` is missing: write ${caller}({ client }), with a QuorateClient or member.client`,
+    );
+  }
+  const { client, prefix = defaultPrefix } = options;
+  return prefix === '' ? client : client.namespace(prefix);
+}
