@@ -53,13 +53,19 @@ export class Comparison {
 
   /**
    * Rejects at the first difference. Resolves to the number of compared changes, which is lower if a known
-   * difference ends the sequence.
+   * difference ends the sequence. `whenIdle` runs after each change that leaves no job active, and must change nothing.
    */
-  async run(changes: number): Promise<number> {
+  async run(changes: number, whenIdle?: () => Promise<void>): Promise<number> {
     await this.#onBoth(async (subject) => subject.waitUntilReady());
     for (let done = 0; done < changes; done += 1) {
       this.#clock.setTime(Date.now() + this.#source.pauseMs());
       if (!(await this.#change(this.#nextChange()))) return done;
+      if (whenIdle !== undefined && !this.#jobs().some(({ state }) => state === 'active')) {
+        this.calls.push('idle');
+        await whenIdle();
+        const [redis, quorate] = await this.#onBoth(async (subject) => subject.look());
+        assert.deepEqual(quorate, redis);
+      }
       await this.#query(this.#source.query(this.#jobs()));
     }
     for (const call of this.#source.finalQueries(this.#jobs())) await this.#query(call);

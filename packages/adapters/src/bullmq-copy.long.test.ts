@@ -1,0 +1,350 @@
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import type { Job, Queue, Worker } from 'bullmq';
+import * as five from 'bullmq-5';
+import { abandonCopy, type CopyProgress, copyQueues } from './bullmq.ts';
+import { plain, states } from './testing/bullmq-subject.ts';
+import { copySetup } from './testing/copy-setup.ts';
+import { findRedis } from './testing/redis-server.ts';
+import { startMember } from './testing/test-member.ts';
+
+const program = findRedis();
+const skip = program === undefined && 'needs redis-server or valkey-server';
+const root = await startMember();
+const hour = 3_600_000;
+const closed = /the queue bull:mail is closed, because its copy from Redis is unfinished/;
+
+const setUp = async (t: TestContext) => copySetup(t, program ?? '', root);
+const bulk = (length: number) => Array.from({ length }, (_, index) => ({ name: 'job', data: { index } }));
+
+/** All jobs of a queue, in the order of each state, with their logs and children. */
+async function look(queue: Queue) {
+  const seen = [];
+  for (const state of states) {
+    for (const job of await queue.getJobs([state], 0, -1, true)) {
+      const children = await job.getDependencies();
+      children.unprocessed?.sort();
+      seen.push({ state, job, children, logs: await queue.getJobLogs(job.id ?? '') });
+    }
+  }
+  return plain({ seen, schedulers: await queue.getJobSchedulers(), meta: await queue.getMeta() });
+}
+
+/** Completes jobs until none can run, and returns their names. */
+async function runAll(worker: Worker, removes = false) {
+  const names = [];
+  for (let job: Job | undefined; (job = await worker.getNextJob('token', { block: false })); ) {
+    names.push(job.name);
+    if (removes) job.opts.removeOnComplete = true;
+    await job.moveToCompleted(job.name, 'token', false);
+  }
+  return names;
+}
+
+async function problemsOf(copying: Promise<unknown>): Promise<string[]> {
+  const error = await copying.then(
+    () => assert.fail('the call is refused'),
+    (reason) => reason,
+  );
+  assert.ok(Array.isArray(error.problems), error);
+  return error.problems;
+}
+
+test('queues that BullMQ 5 has written look and run the same after a copy', { skip }, async (t) => {
+  const { connection, redis, keep, source, target, copy } = await setUp(t);
+  const mail = keep(new five.Queue('mail', { connection }));
+  const worker = keep(
+    new five.Worker('mail', null, { connection, name: 'old', metrics: { maxDataPoints: 10 } }),
+  );
+  const take = async () => worker.getNextJob('token', { block: false });
+  const children = ['done', 'ignored', 'left'].map((name) => ({
+    name,
+    queueName: 'mail',
+    opts: { ignoreDependencyOnFailure: true },
+  }));
+  await keep(new five.FlowProducer({ connection })).add({ name: 'parent', queueName: 'reports', children });
+  const done = await take();
+  for (let line = 0; line < 70; line += 1) await done.log(`line ${line}`);
+  await done.updateProgress({ step: 2 });
+  await done.moveToCompleted({ sent: 'ü' }, 'token', false);
+  await (await take()).moveToFailed(new Error('no such address'), 'token', false);
+  await mail.add('own id', { a: [1, null] }, { jobId: 'user/7%', lifo: true, keepLogs: 3 });
+  await mail.add('urgent', {}, { priority: 1 });
+  await mail.add('slow', {}, { priority: 9, attempts: 3, backoff: { type: 'fixed', delay: 5 } });
+  await mail.add('tomorrow', {}, { delay: 24 * hour, deduplication: { id: 'once', ttl: 24 * hour } });
+  await mail.upsertJobScheduler(
+    'yearly',
+    { pattern: '0 0 1 1 *', tz: 'Europe/Berlin' },
+    { name: 'year', data: { a: 1 }, opts: { keepLogs: 2 } },
+  );
+  await mail.upsertJobScheduler('daily', { every: 24 * hour, startDate: Date.now() + 24 * hour, limit: 5 });
+  await mail.setGlobalConcurrency(4);
+  await mail.pause();
+  await redis.rpush('bull:mail:paused', '0:0');
+
+  const [report] = await copy(['mail', 'reports']);
+  assert.deepEqual(report, {
+    name: 'bull:mail',
+    jobs: 9,
+    counts: { waiting: 2, prioritized: 2, delayed: 3, 'waiting-children': 0, completed: 1, failed: 1 },
+    schedulers: 2,
+    requeued: [],
+    withoutData: [],
+    wasCopiedBefore: false,
+  });
+  assert.equal(await target.queue('mail').isPaused(), true);
+  assert.deepEqual(await runAll(target.worker('mail')), []);
+
+  const [onRedis, onQuorate] = await Promise.all(
+    [source, target].map(async (side) => {
+      const queues = [side.queue('mail'), side.queue('reports')] as const;
+      await queues[0].resume();
+      const atRest = await Promise.all(queues.map(look));
+      const metrics = await queues[0].getMetrics('completed');
+      const duplicate = (await queues[0].add('again', {}, { deduplication: { id: 'once' } })).id;
+      const next = (await queues[0].add('next', {})).id;
+      const runs = [...(await runAll(side.worker('mail'))), ...(await runAll(side.worker('reports')))];
+      const [parent] = await queues[1].getCompleted();
+      return { atRest, metrics, duplicate, next, runs, results: await parent?.getChildrenValues() };
+    }),
+  );
+  assert.deepEqual(onQuorate, onRedis);
+  assert.deepEqual(onQuorate?.runs, ['own id', 'left', 'next', 'urgent', 'slow', 'parent']);
+});
+
+test('an active job without a lock goes first, and keeps the job that waits for its end', {
+  skip,
+}, async (t) => {
+  const { redis, source, target, copy } = await setUp(t);
+  const deduplication = { id: 'sync', keepLastIfActive: true };
+  const mail = source.queue('mail');
+  await mail.add('interrupted', {}, { deduplication, priority: 5 });
+  await source.worker('mail').getNextJob('token');
+  await mail.add('waiting', {});
+  await mail.add('held back', {}, { deduplication });
+  await redis.del('bull:mail:1:lock');
+  await redis.lpush('bull:mail:wait', 'gone', '2');
+  const [report] = await copy(['mail']);
+  assert.deepEqual([report?.requeued, report?.withoutData], [['1'], ['gone']]);
+  assert.deepEqual(await runAll(target.worker('mail')), ['interrupted', 'waiting', 'held back']);
+});
+
+test('a copy keeps the open window of a rate limit, and the rest of a TTL', { skip }, async (t) => {
+  const { client, source, target, copy } = await setUp(t);
+  const mail = source.queue('mail');
+  await mail.setGlobalRateLimit(1, 100 * hour);
+  await mail.add('first', {}, { deduplication: { id: 'once', ttl: 100 * hour } });
+  await mail.add('second', {});
+  assert.deepEqual(await runAll(source.worker('mail'), true), ['first']);
+  await copy(['mail']);
+  assert.deepEqual(await runAll(target.worker('mail')), []);
+  assert.equal(Math.round((await target.queue('mail').getRateLimitTtl(1)) / hour), 100);
+  assert.equal(await target.queue('mail').getDeduplicationJobId('once'), '1');
+  assert.equal(Math.round(((await client.ttl('bullmq/bull:mail/deduplication/once')) ?? 0) / 3_600), 100);
+});
+
+test('a copy lists all problems at once, and writes nothing', { skip }, async (t) => {
+  const { client, connection, keep, source, sourceOf, target, stored } = await setUp(t);
+  const mail = source.queue('mail');
+  await mail.add('locked', {});
+  await source.worker('mail').getNextJob('token');
+  await mail.add('large', 'x'.repeat(1024 * 1024));
+  await (await mail.add('long line', {})).log('x'.repeat(401 * 1024));
+  const flow = (queueName: string, childQueue: string) => ({
+    name: 'parent',
+    queueName,
+    opts: { jobId: 'p' },
+    children: [{ name: 'child', queueName: childQueue, opts: { jobId: 'c' } }],
+  });
+  await source.flows().addBulk([flow('mail', 'below'), flow('above', 'mail')]);
+  await keep(new five.Queue('mail', { connection })).add('digest', {}, { repeat: { pattern: '0 0 1 1 *' } });
+  await target.queue('reports').add('new', {});
+  const elsewhere = target.queue('elsewhere');
+  await elsewhere.pause();
+  const before = await stored();
+  const from = [sourceOf('mail'), sourceOf('reports'), sourceOf('mail'), elsewhere, 'mail' as never];
+  const problems = await problemsOf(copyQueues({ from, client }));
+  const expected = [
+    /^bull:mail: `from` has this queue twice/,
+    /^bull:elsewhere: this is no queue of BullMQ 6 on Redis/,
+    /^from\[4\]: this is no queue of BullMQ 6 on Redis/,
+    /^bull:reports: it has jobs in Quorate already/,
+    /^bull:mail, job 1: it is still locked/,
+    /^bull:mail, job 2: the limit for a job's name, data and options is 1024 KiB/,
+    /^bull:mail, job 3: the limit for a job's log line is 400 KiB/,
+    /^bull:mail, job c: its unfinished flow reaches the queue bull:above/,
+    /^bull:mail, job p: its unfinished flow reaches the queue bull:below/,
+    /^bull:mail, scheduler \w+: this is a `repeat` job of BullMQ 5, named digest.*upsertJobScheduler/,
+  ];
+  assert.equal(problems.length, expected.length, problems.join('\n'));
+  for (const [index, pattern] of expected.entries()) assert.match(problems[index] ?? '', pattern);
+  assert.deepEqual(await stored(), before);
+});
+
+test('a copy refuses names that Redis does not know, but takes an empty queue beside others', {
+  skip,
+}, async (t) => {
+  const { source, copy } = await setUp(t);
+  await source.queue('mail').add('job', {});
+  assert.match((await problemsOf(copy(['mial']))).join(), /^Redis has none of these queues/);
+  assert.deepEqual(
+    (await copy(['mail', 'unused'])).map(({ jobs }) => jobs),
+    [1, 0],
+  );
+});
+
+test('the queue of a finished flow can be copied without the other queue', { skip }, async (t) => {
+  const { source, copy } = await setUp(t);
+  const children = [{ name: 'child', queueName: 'mail', opts: { ignoreDependencyOnFailure: true } }];
+  await source.flows().add({ name: 'parent', queueName: 'reports', children });
+  await (await source.worker('mail').getNextJob('token')).moveToFailed(new Error('failed'), 'token');
+  assert.equal((await copy(['mail']))[0]?.counts.failed, 1);
+  assert.equal((await copy(['reports']))[0]?.counts.waiting, 1);
+});
+
+/** Aborts a copy after it has written a part of its first queue. */
+function abortingMidway() {
+  const ending = new AbortController();
+  const onProgress = ({ step }: CopyProgress) => step === 'copy' && ending.abort(new Error('interrupted'));
+  return { signal: ending.signal, onProgress };
+}
+
+test('a half-copied queue runs no job and takes no add, and the same call starts over', {
+  skip,
+}, async (t) => {
+  const { client, source, target, copy } = await setUp(t);
+  await source.queue('mail').addBulk(bulk(1_500));
+  await source.queue('reports').add('job', {});
+  await assert.rejects(copy(['mail', 'reports'], abortingMidway()), /interrupted/);
+  assert.ok((await client.count({ prefix: 'bullmq/bull:mail/job/' })) > 0, 'a part has been written');
+  await assert.rejects(target.queue('mail').add('job', {}), closed);
+  await assert.rejects(target.worker('mail').getNextJob('token', { block: false }), closed);
+  await assert.rejects(
+    target
+      .flows()
+      .add({ name: 'parent', queueName: 'other', children: [{ name: 'child', queueName: 'mail' }] }),
+    closed,
+  );
+  await assert.rejects(target.queue('reports').add('job', {}), /bull:reports is closed/);
+
+  await source.queue('mail').remove('1');
+  const steps: string[] = [];
+  await copy(['mail', 'reports'], {
+    onProgress: ({ step, queue, jobs, total }) => steps.push(`${step} ${queue} ${jobs}/${total}`),
+  });
+  const ofStep = (step: string) =>
+    ['bull:mail 1000/1499', 'bull:mail 1499/1499', 'bull:reports 1/1'].map((each) => `${step} ${each}`);
+  assert.deepEqual(steps, [...ofStep('check'), ...ofStep('copy')]);
+  const idsOf = async (queue: Queue) => queue.getRanges(['waiting'], 0, -1, true);
+  assert.deepEqual(await idsOf(target.queue('mail')), await idsOf(source.queue('mail')));
+  assert.equal(await target.queue('mail').getJob('1'), undefined);
+});
+
+test('abandonCopy empties a closed queue, and refuses any other', { skip }, async (t) => {
+  const { client, source, target, copy, stored } = await setUp(t);
+  await source.queue('mail').addBulk(bulk(1_500));
+  await assert.rejects(copy(['mail'], abortingMidway()), /interrupted/);
+  assert.deepEqual(await problemsOf(abandonCopy({ client, queues: ['mail', 'reports'] })), [
+    'bull:reports: it has no unfinished copy',
+  ]);
+  await abandonCopy({ client, queues: ['mail'] });
+  assert.deepEqual(await stored(), []);
+  assert.equal((await target.queue('mail').add('job', {})).id, '1');
+  await problemsOf(abandonCopy({ client, queues: ['bull:mail'] }));
+  assert.equal(await target.queue('mail').count(), 1);
+});
+
+/** A source that runs `action` once, before its first read after the copy's first progress in `step`. */
+function interrupting(queue: Queue, step: CopyProgress['step'], action: () => Promise<unknown>) {
+  let acting: Promise<unknown> | undefined;
+  const onProgress = (progress: CopyProgress) => void (progress.step === step && (acting ??= action()));
+  const backend = queue.getBackend();
+  const client = backend.client.then((redis) => ({
+    defineCommand: redis.defineCommand.bind(redis),
+    runCommand: async (name: string, args: string[]) =>
+      Promise.resolve(acting).then(async () => redis.runCommand(name, args)),
+  }));
+  const view = Object.create(queue, { getBackend: { value: () => ({ client }) } });
+  return { from: [view], onProgress };
+}
+
+test('a copy refuses a source that changes meanwhile', { skip }, async (t) => {
+  const { client, source, sourceOf, target, stored } = await setUp(t);
+  const mail = source.queue('mail');
+  await mail.addBulk(bulk(1_500));
+  const copyWhile = async (step: CopyProgress['step'], action: () => Promise<unknown>) =>
+    assert.rejects(
+      copyQueues({ client, ...interrupting(sourceOf('mail'), step, action) }),
+      /have changed on Redis/,
+    );
+  await copyWhile('check', async () => mail.add('job', {}));
+  assert.deepEqual(await stored(), []);
+  // The first job has been copied by then, and the last one has not. A line of a log causes no event.
+  await copyWhile('copy', async () =>
+    (await source.worker('mail').getNextJob('token')).moveToCompleted(1, 'token', false),
+  );
+  await copyWhile('copy', async () => mail.addJobLog('1500', 'line'));
+  await assert.rejects(target.queue('mail').add('job', {}), closed);
+});
+
+test('a running copy ends if another call abandons it or takes it over', { skip }, async (t) => {
+  const { client, source, sourceOf, target, copy, stored } = await setUp(t);
+  await source.queue('mail').addBulk(bulk(1_500));
+  const copyWhile = async (action: () => Promise<unknown>) =>
+    assert.rejects(
+      copyQueues({ client, ...interrupting(sourceOf('mail'), 'copy', action) }),
+      /another process has changed/,
+    );
+  await copyWhile(async () => abandonCopy({ client, queues: ['mail'] }));
+  assert.deepEqual(await stored(), []);
+  await copyWhile(async () => {
+    await copy(['mail']);
+    await target.queue('mail').remove('1500');
+  });
+  assert.equal(await target.queue('mail').count(), 1_499);
+});
+
+test('a second copy runs no job twice, even after the target has removed all jobs', { skip }, async (t) => {
+  const { source, target, copy } = await setUp(t);
+  await source.queue('mail').addBulk(bulk(3));
+  await copy(['mail', 'unused']);
+  await target.queue('unused').add('new', {});
+  const worker = target.worker('mail');
+  assert.equal((await runAll(worker, true)).length, 3);
+  await source.queue('reports').add('job', {});
+  const again = await copy(['mail', 'unused', 'reports']);
+  assert.deepEqual(
+    again.map(({ wasCopiedBefore }) => wasCopiedBefore),
+    [true, true, false],
+  );
+  await source.queue('mail').add('late', {});
+  assert.match((await problemsOf(copy(['mail']))).join(), /^bull:mail: it has been copied before/);
+  assert.deepEqual(await runAll(worker), []);
+  assert.equal(await target.queue('unused').count(), 1);
+});
+
+test('a copy replaces a target that has only schedulers and their jobs, unless one is running', {
+  skip,
+}, async (t) => {
+  const { source, target, copy } = await setUp(t);
+  await source.queue('mail').upsertJobScheduler('old', { pattern: '0 0 1 1 *' });
+  await source.queue('reports').add('job', {});
+  await target.queue('reports').add('no job of a scheduler', {}, { jobId: 'repeat:own:1' });
+  await target.queue('mail').upsertJobScheduler('new', { every: 24 * hour });
+  const job = await target.worker('mail').getNextJob('token');
+  const problems = await problemsOf(copy(['mail', 'reports']));
+  assert.match(
+    problems.join('\n'),
+    /^bull:mail: a worker is running .*\nbull:reports: it has jobs in Quorate already/,
+  );
+  await job.moveToCompleted('done', 'token', false);
+  await copy(['mail']);
+  assert.deepEqual(await look(target.queue('mail')), await look(source.queue('mail')));
+});
+
+test('a wrong option of a copy is refused by its name', async () => {
+  await assert.rejects(copyQueues({ from: [] } as never), /the option `client` is missing: write copyQueues/);
+  await assert.rejects(copyQueues({ client: root } as never), /`from` must be a list of queues/);
+  await assert.rejects(copyQueues({ client: root, from: [], prefx: 'a/' } as never), /prefix/);
+  await assert.rejects(abandonCopy({ client: root, queues: 'mail' } as never), /`queues` must list/);
+});
