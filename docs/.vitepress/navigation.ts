@@ -41,6 +41,7 @@ const sections: readonly Section[] = [
       'docs/guides/bullmq.md',
       'docs/guides/namespaces.md',
       'docs/guides/replace-redis.md',
+      'docs/guides/move-from-redis.md',
       'packages/adapters/README.md',
       'docs/guides/recipes.md',
       'docs/guides/embedded-lifecycle.md',

@@ -82,5 +82,13 @@ test('the examples for the adapters work', async () => {
 });
 
 test('the example for BullMQ runs its job, and ends by itself', async () => {
-  assert.equal(await run(new Guide('docs/guides/bullmq.md').block('quorate/bullmq')), 'sent to ada\n');
+  await mkdir(parent, { recursive: true });
+  await using directory = await mkdtempDisposable(join(parent, 'readme-'));
+  const guide = new Guide('docs/guides/bullmq.md', directory.path);
+  const [program, command] = guide.blocks('quorate/bullmq', 'node mail.mjs');
+  // If the backend were not used, BullMQ would connect to Redis' default port.
+  const connection = `connection = { host: '127.0.0.1', port: ${await freePorts(1)} }`;
+  await writeFile(join(directory.path, 'mail.mjs'), program.replace('connection = {}', connection));
+  const node = `'${process.execPath}' --conditions=quorate-source`;
+  assert.equal(await guide.succeeds(command.replace('node', node)), 'sent to ada\n');
 });

@@ -1,0 +1,239 @@
+/** Follows "Move a service from Redis" with a real Redis, whose data BullMQ 5 has written. */
+import assert from 'node:assert/strict';
+import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { findRedis, startRedis } from '@quorate/adapters/testing';
+import { createRedisBackend, Queue, Worker } from 'bullmq';
+import { openMember } from 'quorate';
+import { copyQueues, quorateBackend } from 'quorate/bullmq';
+import { QuorateSessionStore } from 'quorate/express-session';
+import { eventually } from './harness/eventually.ts';
+import { Guide } from './harness/guide.ts';
+import { runSnippet } from './harness/snippet.ts';
+import { TemporaryDirectory } from './harness/temporary-directory.ts';
+
+// The adapters' package declares these two for its own tests.
+const requireOfAdapters = createRequire(join(import.meta.dirname, '../../packages/adapters/package.json'));
+const bullmq5 = requireOfAdapters('bullmq-5');
+const { Redis } = requireOfAdapters('ioredis');
+
+const modules = join(import.meta.dirname, '../../node_modules');
+const program = findRedis();
+const skip = program === undefined && 'needs redis-server or valkey-server';
+const hourMs = 3_600_000;
+const timeoutMs = 300_000;
+
+const page = 'docs/guides/move-from-redis.md';
+const [search, replaceRepeats, stores, copy, copyLogins, obliterate, drain, abandon] = new Guide(page).blocks(
+  'grep -rniE',
+  'removeRepeatableByKey',
+  'skipMetasUpdate',
+  'await copyQueues',
+  'QuorateSessionStore',
+  'obliterate',
+  'oldWorker',
+  'abandonCopy',
+);
+
+/** A Redis of its own, a shared directory, and a project in which the guide's scripts find the packages. */
+async function openService() {
+  await using stack = new AsyncDisposableStack();
+  const { socket } = stack.adopt(await startRedis(program ?? ''), (server) => server.stop());
+  const connection = { path: socket };
+  const redis = stack.adopt(new Redis(connection), (client) => client.disconnect());
+  const dataDir = stack.use(await TemporaryDirectory.create()).path;
+  const { client } = stack.use(await openMember({ dataDir, shared: true }));
+  const backend = quorateBackend({ client, timeoutMs });
+  await mkdir(join(modules, '.cache'), { recursive: true });
+  const project = stack.use(await mkdtempDisposable(join(modules, '.cache/move-'))).path;
+  await writeFile(join(project, 'stores.mjs'), stores);
+  const shell = new Guide(page, project);
+  const node = `REDIS_URL='${socket}' DATA_DIR='${dataDir}' '${process.execPath}' --conditions=quorate-source`;
+  const run = async (script: string): Promise<string> => {
+    await writeFile(join(project, 'script.mjs'), script);
+    return shell.succeeds(`${node} script.mjs`);
+  };
+  const owned = stack.move();
+  const closing = <T extends { close(): Promise<void> }>(it: T): T => owned.adopt(it, () => it.close());
+  return {
+    connection,
+    redis,
+    client,
+    backend,
+    run,
+    closing,
+    [Symbol.asyncDispose]: () => owned.disposeAsync(),
+  };
+}
+
+/** A login as connect-redis stores it. */
+function loginOf(user: string, expires: Date | null): string {
+  return JSON.stringify({
+    cookie: { originalMaxAge: expires && hourMs, expires, httpOnly: true, path: '/' },
+    user,
+  });
+}
+
+test('the search finds clients, scripts and the connection of a queue', async () => {
+  await using project = await TemporaryDirectory.create();
+  const uses = ["import Redis from 'ioredis';", 'await queue.client;', 'store.evalsha(hash, 0);'];
+  await mkdir(join(project.path, 'src'));
+  await writeFile(join(project.path, 'src/main.js'), [...uses, 'queue.add(name, data);'].join('\n'));
+  await writeFile(join(project.path, 'package.json'), '{}');
+  const found = await new Guide(page, project.path).succeeds(search);
+  assert.equal(found, uses.map((line, index) => `src/main.js:${index + 1}:${line}\n`).join(''));
+});
+
+test('a service on BullMQ 5 moves its queues', { skip }, async (t) => {
+  await using service = await openService();
+  const { connection, redis, client, backend, run, closing } = service;
+  const oldMail = closing(new bullmq5.Queue('mail', { connection }));
+  const mail = closing(new Queue('mail', { connection }, backend));
+  await mail.waitUntilReady();
+  await oldMail.add('digest', { list: 'all' }, { repeat: { pattern: '0 7 * * *' } });
+  const welcome = await oldMail.add('welcome', { to: 'ada' });
+  const children = [{ name: 'attachment', queueName: 'reports' }];
+  const flow = await closing(new bullmq5.FlowProducer({ connection })).add({
+    name: 'summary',
+    queueName: 'mail',
+    children,
+  });
+
+  await t.test('the copy refuses a repeat job, and a scheduler replaces that job', async () => {
+    await assert.rejects(run(copy), /repeat/);
+    await runSnippet(replaceRepeats, { queue: oldMail });
+    assert.deepEqual(
+      (await oldMail.getJobSchedulers()).map(({ key }) => key),
+      ['digest'],
+    );
+    assert.deepEqual(
+      (await oldMail.getDelayed()).map(({ repeatJobKey }) => repeatJobKey),
+      ['digest'],
+    );
+  });
+
+  await t.test('a user who may not write copies the jobs and the scheduler', async () => {
+    await redis.acl(
+      'SETUSER',
+      'reader',
+      'on',
+      '>secret',
+      '~*',
+      '+@read',
+      '+@connection',
+      '+eval',
+      '+evalsha',
+      '+info',
+    );
+    const reader = stores.replace('REDIS_URL)', "REDIS_URL, { username: 'reader', password: 'secret' })");
+    const report = await run(`${reader}${copy.replace(/^.*stores\.mjs.*$/m, '')}`);
+    assert.equal(report.match(/wasCopiedBefore: false/g)?.length, 2);
+    assert.deepEqual((await mail.getJob(welcome.id ?? ''))?.data, { to: 'ada' });
+    assert.deepEqual((await mail.getJobScheduler('digest'))?.template?.data, { list: 'all' });
+  });
+
+  await t.test('workers on Quorate finish the jobs, and the check copies nothing', async () => {
+    for (const name of ['mail', 'reports'])
+      closing(new Worker(name, async () => 'done', { connection }, backend));
+    const states = () => Promise.all([welcome, flow.job].map(({ id = '' }) => mail.getJobState(id)));
+    await eventually('the jobs complete', async () =>
+      assert.deepEqual(await states(), ['completed', 'completed']),
+    );
+    assert.equal((await run(copy)).match(/wasCopiedBefore: true/g)?.length, 2);
+    assert.deepEqual(await states(), ['completed', 'completed']);
+  });
+
+  await t.test('the check fails if a producer still adds to Redis', async () => {
+    await oldMail.add('forgotten', {});
+    await assert.rejects(run(copy), /changed/);
+  });
+
+  await t.test('obliterating empties Redis, and leaves the jobs on Quorate', async () => {
+    await run(obliterate);
+    assert.deepEqual(await redis.keys('bull:*'), []);
+    assert.equal(await mail.getJobState(welcome.id ?? ''), 'completed');
+  });
+});
+
+test('logins are copied, also one whose stored date has passed', { skip }, async () => {
+  await using service = await openService();
+  const { redis, client, run } = service;
+  await redis.set('sess:fresh', loginOf('ada', new Date(Date.now() + hourMs)), 'PX', hourMs);
+  await redis.set('sess:touched', loginOf('grace', new Date(Date.now() - hourMs)), 'PX', hourMs);
+  await redis.set('sess:browser', loginOf('edsger', null), 'PX', hourMs);
+  await redis.set('sess:over', loginOf('alan', new Date(Date.now() - hourMs)));
+  await run(copyLogins);
+  const store = new QuorateSessionStore({ client });
+  const logins = Object.entries((await promisify(store.all.bind(store))()) ?? {});
+  assert.deepEqual(
+    logins.map(([id, { user, cookie }]) => [id, user, cookie.expires !== null]),
+    [
+      ['browser', 'edsger', false],
+      ['fresh', 'ada', true],
+      ['touched', 'grace', true],
+    ],
+  );
+});
+
+test('an abandoned copy leaves empty queues that take jobs', { skip }, async () => {
+  await using service = await openService();
+  const { connection, client, backend, run, closing } = service;
+  const from = ['mail', 'reports'].map((name) =>
+    closing(new Queue(name, { connection }, createRedisBackend)),
+  );
+  for (const queue of from) await queue.add('old', {});
+  const mail = closing(new Queue('mail', { connection, skipMetasUpdate: true }, backend));
+  const abort = new AbortController();
+  const onProgress = ({ step }: { step: string }) => void (step === 'copy' && abort.abort());
+  await assert.rejects(copyQueues({ from, client, onProgress, signal: abort.signal }));
+  await assert.rejects(mail.add('early', {}), /copy/);
+  await run(abandon);
+  await mail.add('new', {});
+  assert.deepEqual(
+    (await mail.getJobs()).map(({ name }) => name),
+    ['new'],
+  );
+  await assert.rejects(run(abandon));
+});
+
+test('without a stop, both workers run their jobs, and ids begin again', { skip }, async () => {
+  await using service = await openService();
+  const { connection, backend, run, closing } = service;
+  for (const factory of [createRedisBackend, backend]) {
+    const name = factory === backend ? 'new' : 'old';
+    await closing(new Queue('mail', { connection }, factory)).add(name, {});
+  }
+  const output = await run(`
+    import { once } from 'node:events';
+    import { createRedisBackend, setDefaultBackendFactory, Worker } from 'bullmq';
+    import Redis from 'ioredis';
+    import { quorateBackend } from 'quorate/bullmq';
+    import { client, close } from './stores.mjs';
+    const sendMail = async () => 'sent';
+    ${drain.replace('connection: {}', `connection: ${JSON.stringify(connection)}`)}
+    const ends = await Promise.all([oldWorker, worker].map((each) => once(each, 'completed')));
+    console.log(ends.map(([job]) => job.name + ' ' + job.id).join());
+    await Promise.all([oldWorker.close(), worker.close()]);
+    await Promise.all([connection.quit(), close()]);`);
+  assert.equal(output, 'old 1,new 1\n');
+});
+
+test('the check of the BullMQ guide prints a path for each copy of bullmq', async () => {
+  await using project = await TemporaryDirectory.create();
+  const guide = new Guide('docs/guides/bullmq.md', project.path);
+  const install = async (path: string, manifest: object): Promise<void> => {
+    await mkdir(join(project.path, path), { recursive: true });
+    await writeFile(join(project.path, path, 'package.json'), JSON.stringify(manifest));
+  };
+  const countPaths = async () => (await guide.succeeds(guide.block('npm ls'))).trim().split('\n').length;
+  await install('.', { dependencies: { bullmq: '6.9.0', framework: '1.0.0' } });
+  await install('node_modules/bullmq', { name: 'bullmq', version: '6.9.0' });
+  await install('node_modules/framework', { version: '1.0.0', dependencies: { bullmq: '6' } });
+  assert.equal(await countPaths(), 1);
+  await install('node_modules/framework', { version: '1.0.0', dependencies: { bullmq: '6.0.0' } });
+  await install('node_modules/framework/node_modules/bullmq', { name: 'bullmq', version: '6.0.0' });
+  assert.equal(await countPaths(), 2);
+});
