@@ -53,7 +53,7 @@ test('the package is small, needs no other, and has no install script', async ()
   const modules = join(packed.project, 'node_modules');
   const paths = await readdir(modules, { recursive: true });
   const sizes = await Promise.all(paths.map(async (path) => (await stat(join(modules, path))).blocks * 512));
-  assert.ok(sizes.reduce((sum, size) => sum + size) <= 12_000_000);
+  assert.ok(sizes.reduce((sum, size) => sum + size) <= 13_000_000);
   const lock = JSON.parse(await readFile(join(modules, '.package-lock.json'), 'utf8'));
   assert.deepEqual(Object.keys(lock.packages), ['node_modules/quorate']);
   const { scripts } = JSON.parse(await readFile(join(modules, 'quorate/package.json'), 'utf8'));

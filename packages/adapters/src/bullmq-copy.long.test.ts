@@ -181,6 +181,27 @@ test('a copy lists all problems at once, and writes nothing', { skip }, async (t
   assert.deepEqual(await stored(), before);
 });
 
+test('a repeat job that a worker of BullMQ 5 has turned into a scheduler goes on with its data', {
+  skip,
+}, async (t) => {
+  const { connection, keep, target, copy } = await setUp(t);
+  await keep(new five.Queue('mail', { connection })).add(
+    'digest',
+    { list: 'all' },
+    { repeat: { every: 2_400 * hour, immediately: true } },
+  );
+  const old = await keep(new five.Worker('mail', null, { connection })).getNextJob('token');
+  await old.moveToCompleted('done', 'token', false);
+  assert.equal((await copy(['mail']))[0]?.schedulers, 1);
+  await target.queue('mail').promoteJobs();
+  assert.deepEqual(await runAll(target.worker('mail')), ['digest']);
+  const delayed = await target.queue('mail').getDelayed();
+  assert.deepEqual(
+    delayed.map(({ data }) => data),
+    [{ list: 'all' }],
+  );
+});
+
 test('a copy refuses names that Redis does not know, but takes an empty queue beside others', {
   skip,
 }, async (t) => {

@@ -57,13 +57,13 @@ export async function findObstacle(
   if (meta?.layout === unfinishedCopy) return null;
   if (meta !== null && meta.layout !== layoutVersion)
     return `Quorate has it in layout ${meta.layout}: upgrade Quorate`;
-  const remedy = 'let workers drain Redis instead, or start over by obliterating the queue in Quorate';
+  const ifTrial = 'If the queue in Quorate is only a trial, obliterate it there';
   if ((meta?.copied?.jobs ?? 0) > 0)
-    return `it has been copied before, and has changed on Redis since, so a second copy could run jobs twice: ${remedy}`;
+    return `it has been copied before, and has changed on Redis since. A second copy could run jobs twice, so add any newer jobs to Quorate yourself. ${ifTrial}`;
   const options = { revision, ...callOptions };
   for await (const entry of client.range({ prefix: keys.job('') }, options))
     if ((JSON.parse(entry.text()) as JobRecord).initial.schedulerId === undefined)
-      return `it has jobs in Quorate already: ${remedy}`;
+      return `it has jobs in Quorate already, so let workers drain Redis instead. ${ifTrial}`;
   for await (const entry of client.range({ prefix: keys.status('') }, options))
     if (isLocked(JSON.parse(entry.text()) as Status, Date.now()))
       return 'a worker is running one of its jobs in Quorate: stop that worker';
