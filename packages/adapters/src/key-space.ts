@@ -66,9 +66,9 @@ export class KeySpace {
   }
 
   /** The current revision of the store. */
-  async revision(): Promise<number> {
+  async revision(signal?: AbortSignal): Promise<number> {
     // The answer to any read has it.
-    return (await this.#client.rangePage({ key: `${this.#prefix}/` }, { countOnly: true })).revision;
+    return (await this.#client.rangePage({ key: `${this.#prefix}/` }, { countOnly: true, signal })).revision;
   }
 
   async get(name: string): Promise<KeyValue | null> {
