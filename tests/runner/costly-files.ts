@@ -8,6 +8,7 @@ export const costlyFiles: readonly string[] = [
   'packages/adapters/src/bullmq-cache.test.ts',
   'packages/adapters/src/express-rate-limit.test.ts',
   'packages/adapters/src/keyv.test.ts',
+  'packages/adapters/src/pubsub.test.ts',
   'packages/adapters/src/reservation.test.ts',
   'packages/adapters/src/socket-io.test.ts',
   'packages/api/src/auth/login-attempts.test.ts',
