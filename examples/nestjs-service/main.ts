@@ -22,8 +22,8 @@ import { Keyv } from 'keyv';
 import { openMember } from 'quorate';
 import { quorateBackend } from 'quorate/bullmq';
 import { QuorateKeyv } from 'quorate/keyv';
+import { QuorateThrottlerStorage } from 'quorate/nestjs-throttler';
 import { MailController, MailProcessor } from './mail.ts';
-import { throttlerStorage } from './throttler-storage.ts';
 
 const { DATA_DIR: dataDir, PORT: port = 3000 } = process.env;
 if (dataDir === undefined) throw new Error('set DATA_DIR to an absolute path');
@@ -48,7 +48,7 @@ setDefaultBackendFactory(quorateBackend({ client }));
     BullBoardModule.forFeature({ name: 'mail', adapter: BullMQAdapter }),
     ThrottlerModule.forRoot({
       throttlers: [{ limit: 100, ttl: hours(1) }],
-      storage: throttlerStorage(client),
+      storage: new QuorateThrottlerStorage({ client }),
     }),
     CacheModule.register({ stores: [new Keyv({ store: new QuorateKeyv({ client }) })], ttl: hours(1) }),
   ],

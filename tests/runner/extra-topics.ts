@@ -84,7 +84,7 @@ export const extraTopics: readonly ExtraTopic[] = [
       ...sharedDirectory,
       'examples/nestjs-service/**',
       'docs/guides/replace-redis.md',
-      'packages/adapters/src/{bullmq/**,bullmq.ts,keyv*.ts,key-space.ts}',
+      'packages/adapters/src/{bullmq/**,bullmq.ts,keyv*.ts,key-space.ts,nestjs-throttler.ts}',
       'tests/system/harness/chromium.ts',
     ],
   },

@@ -8,8 +8,6 @@ import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { openTestCluster } from 'quorate/testing';
-import { throttlerStorage } from '../../examples/nestjs-service/throttler-storage.ts';
 import { launchChromium, noBrowser, openTab } from './harness/chromium.ts';
 import { succeed } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
@@ -147,43 +145,6 @@ test('the workers share the cache, and admit exactly the limit among parallel re
   );
   assert.equal(answers.filter(({ status }) => status === 429).length, 51);
   assert.deepEqual(new Set(admitted.map(({ body }) => body)), new Set([first.body]));
-});
-
-test("the throttler's storage keeps windows, blocks and names apart", async (context) => {
-  await using cluster = await openTestCluster({ members: 1 });
-  const storage = throttlerStorage(cluster.client);
-  const startMs = Date.now();
-  let nowMs = startMs;
-  context.mock.method(Date, 'now', () => nowMs);
-  const hourMs = 3_600_000;
-  // Each throttler admits two requests in ten hours. The name of each is its block in hours.
-  for (const [hour, key, block, totalHits, isBlocked, hoursLeft] of [
-    [0, 'ada', 0, 1, false, 10],
-    [0, 'ada', 2, 1, false, 10],
-    [0, 'ada', 20, 1, false, 10],
-    [1, 'ada', 0, 2, false, 9],
-    [1, 'ada', 2, 2, false, 9],
-    [1, 'ada', 20, 2, false, 9],
-    [1, 'grace', 20, 1, false, 10],
-    [2, 'ada', 0, 3, true, 8],
-    [2, 'ada', 2, 3, true, 2],
-    [2, 'ada', 20, 3, true, 20],
-    [3, 'ada', 2, 4, true, 1],
-    [4, 'ada', 2, 1, false, 10],
-    [10, 'ada', 0, 1, false, 10],
-    [11, 'grace', 20, 1, false, 10],
-    [21, 'ada', 20, 4, true, 1],
-    [22, 'ada', 20, 1, false, 10],
-  ] as const) {
-    nowMs = startMs + hour * hourMs;
-    const seconds = hoursLeft * 3_600;
-    assert.deepEqual(
-      await storage.increment(key, 10 * hourMs, 2, block * hourMs, String(block)),
-      { totalHits, isBlocked, timeToExpire: seconds, timeToBlockExpire: seconds },
-      `${key} in hour ${hour}, with a block of ${block}`,
-    );
-  }
-  assert.ok(((await cluster.client.ttl('throttler/20/ada')) ?? Infinity) <= 10 * 3_600 + 1);
 });
 
 test('every acknowledged job completes, through five kills of the host and five reloads', async () => {
