@@ -118,6 +118,7 @@ function publicExports({ exports }: Manifest): string[] {
   return Object.keys(exports).filter((name) => exports[name]?.['default'] !== undefined);
 }
 
+/** `pubsub` and `nestjs-throttler` are left out, so that their types are checked strictly: they need no framework. */
 const isAdapter = (name: string): boolean =>
   /\/(?:bullmq|express-[a-z-]+|keyv|node-cron|opentelemetry|socket\.io|unstorage)$/.test(name);
 

@@ -8,7 +8,9 @@ import { createStorage } from 'unstorage';
 import { QuorateRateLimitStore } from './express-rate-limit.ts';
 import { QuorateSessionStore } from './express-session.ts';
 import { QuorateKeyv } from './keyv.ts';
+import { QuorateThrottlerStorage } from './nestjs-throttler.ts';
 import { QuorateRunCoordinator } from './node-cron.ts';
+import { QuoratePubSub } from './pubsub.ts';
 import { startMember } from './testing/test-member.ts';
 import { quorateDriver } from './unstorage.ts';
 
@@ -19,6 +21,8 @@ test('each adapter refuses a misspelt option', () => {
   assert.throws(() => new QuorateKeyv(withClient({ keyPrefix: 'a' })), /did you mean prefix/);
   assert.throws(() => new QuorateRunCoordinator(withClient({ prefx: 'a' })), /did you mean prefix/);
   assert.throws(() => new QuorateSessionStore(withClient({ ttlMs: 1 })), /mean ttl\? It is in seconds/);
+  assert.throws(() => new QuoratePubSub(withClient({ keyPrefix: 'a' })), /did you mean prefix/);
+  assert.throws(() => new QuorateThrottlerStorage(withClient({ prefx: 'a' })), /did you mean prefix/);
   assert.throws(() => quorateDriver(withClient({ base: 'a' })), /did you mean prefix/);
 });
 

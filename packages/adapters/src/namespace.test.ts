@@ -10,7 +10,9 @@ import { createStorage } from 'unstorage';
 import { QuorateRateLimitStore } from './express-rate-limit.ts';
 import { QuorateSessionStore } from './express-session.ts';
 import { QuorateKeyv } from './keyv.ts';
+import { QuorateThrottlerStorage } from './nestjs-throttler.ts';
 import { QuorateRunCoordinator } from './node-cron.ts';
+import { QuoratePubSub } from './pubsub.ts';
 import { createAdapter } from './socket-io.ts';
 import { startMember } from './testing/test-member.ts';
 import { quorateDriver } from './unstorage.ts';
@@ -78,6 +80,18 @@ test('sessions, rate limits and node-cron need none', async () => {
   const coordinator = new QuorateRunCoordinator({ client });
   assert.equal(await coordinator.shouldRun('due', hourMs), true);
   assert.equal(await coordinator.shouldRun('due', hourMs), false);
+});
+
+test("publish and subscribe, and NestJS's throttler need none", async () => {
+  const pubsub = new QuoratePubSub({ client });
+  const heard = Promise.withResolvers<string>();
+  await pubsub.subscribe('news', heard.resolve);
+  await pubsub.publish('news', 'hi');
+  assert.equal(await heard.promise, 'hi');
+  await pubsub.close();
+
+  const storage = new QuorateThrottlerStorage({ client });
+  assert.equal((await storage.increment('ada', hourMs, 1, 0, 'default')).totalHits, 1);
 });
 
 test('Socket.IO needs none', async (context) => {
