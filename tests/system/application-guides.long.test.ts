@@ -52,6 +52,14 @@ test('counters, typed values, live values and a moved key', async () => {
   assert.equal(await member.client.get('carts/guest-7'), null);
 });
 
+test("Redis' sets, hashes and lists", async () => {
+  const guide = new Guide('docs/guides/values.md', directory.path, ports);
+  const [sets, lists] = guide.blocks('SADD', 'RPUSH');
+  assert.equal(await outputOf(guide, sets), 'true\ntrue\n1\nada\nAda\nlogins 5\nname Ada\n');
+  assert.equal(await member.client.count({ prefix: 'profiles/7/' }), 0);
+  assert.equal(await outputOf(guide, lists), "/home [ '/cart', '/pay' ]\n");
+});
+
 test('a job', async () => {
   const guide = new Guide('docs/guides/jobs.md', directory.path, ports);
   await save(guide.block('makes the report'));

@@ -66,11 +66,13 @@ test('the examples for the adapters work', async () => {
     'quorate/unstorage',
     'quorate/express-session',
     'quorate/express-rate-limit',
+    'quorate/nestjs-throttler',
     'quorate/node-cron',
     'quorate/socket.io',
   );
   const program = [
     "const [app, secret, makeReport] = [{ use: () => undefined }, 'secret', () => undefined];",
+    'const ThrottlerModule = { forRoot: () => undefined };',
     "const httpServer = (await import('node:http')).createServer();",
     ...examples,
     "console.log(await cache.get('ada'), await storage.getItem('theme:color'));",
@@ -79,6 +81,18 @@ test('the examples for the adapters work', async () => {
     'process.exit();',
   ];
   assert.match(await run(program.join('\n')), /{ name: 'Ada' } blue\n$/);
+});
+
+test('the example for publish and subscribe gets its message, and ends by itself', async () => {
+  const [start, example] = new Guide('packages/adapters/README.md').blocks('openMember', 'quorate/pubsub');
+  const program = `${start}
+    const heard = Promise.withResolvers();
+    const console = { log: (...values) => heard.resolve(values.join(' ')) };
+    ${example}
+    process.stdout.write(await heard.promise);
+    await pubsub.close();
+    await member.close();`;
+  assert.equal(await run(program), 'orders {"table":7}');
 });
 
 test('the example for BullMQ runs its job, and ends by itself', async () => {
