@@ -89,7 +89,7 @@ test('the search finds clients, scripts and the connection of a queue', async ()
 
 test('a service on BullMQ 5 moves its queues', { skip }, async (t) => {
   await using service = await openService();
-  const { connection, redis, client, backend, run, closing } = service;
+  const { connection, redis, backend, run, closing } = service;
   const oldMail = closing(new bullmq5.Queue('mail', { connection }));
   const mail = closing(new Queue('mail', { connection }, backend));
   await mail.waitUntilReady();

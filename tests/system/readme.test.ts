@@ -101,7 +101,7 @@ test('the example for BullMQ runs its job, and ends by itself', async () => {
   const guide = new Guide('docs/guides/bullmq.md', directory.path);
   const [program, command] = guide.blocks('quorate/bullmq', 'node mail.mjs');
   // If the backend were not used, BullMQ would connect to Redis' default port.
-  const connection = `connection = { host: '127.0.0.1', port: ${await freePorts(1)} }`;
+  const connection = `connection = { host: '127.0.0.1', port: ${(await freePorts(1))[0]} }`;
   await writeFile(join(directory.path, 'mail.mjs'), program.replace('connection = {}', connection));
   const node = `'${process.execPath}' --conditions=quorate-source`;
   assert.equal(await guide.succeeds(command.replace('node', node)), 'sent to ada\n');

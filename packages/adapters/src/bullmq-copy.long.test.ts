@@ -44,7 +44,7 @@ async function runAll(worker: Worker, removes = false) {
 async function problemsOf(copying: Promise<unknown>): Promise<string[]> {
   const error = await copying.then(
     () => assert.fail('the call is refused'),
-    (reason) => reason,
+    (reason: unknown) => reason as Error & { problems: string[] },
   );
   assert.ok(Array.isArray(error.problems), error);
   return error.problems;
@@ -275,19 +275,36 @@ test('abandonCopy empties a closed queue, and refuses any other', { skip }, asyn
   assert.equal(await target.queue('mail').count(), 1);
 });
 
-/** A source that runs `action` once, before its first read after the copy's first progress in `step`. */
+/** A view of a source whose reads go through `around`. */
+function intercepting(queue: Queue, around: (read: () => Promise<unknown>) => Promise<unknown>): Queue {
+  const client = queue.getBackend().client.then((redis) => ({
+    defineCommand: redis.defineCommand.bind(redis),
+    runCommand: async (name: string, args: string[]) => around(async () => redis.runCommand(name, args)),
+  }));
+  return Object.create(queue, { getBackend: { value: () => ({ client }) } });
+}
+
+/** Runs `action` once, between the copy's first progress in `step` and its next read. */
 function interrupting(queue: Queue, step: CopyProgress['step'], action: () => Promise<unknown>) {
   let acting: Promise<unknown> | undefined;
   const onProgress = (progress: CopyProgress) => void (progress.step === step && (acting ??= action()));
-  const backend = queue.getBackend();
-  const client = backend.client.then((redis) => ({
-    defineCommand: redis.defineCommand.bind(redis),
-    runCommand: async (name: string, args: string[]) =>
-      Promise.resolve(acting).then(async () => redis.runCommand(name, args)),
-  }));
-  const view = Object.create(queue, { getBackend: { value: () => ({ client }) } });
-  return { from: [view], onProgress };
+  return { from: [intercepting(queue, async (read) => Promise.resolve(acting).then(read))], onProgress };
 }
+
+test('a copy reads large jobs a few at a time', { skip }, async (t) => {
+  const { client, source, sourceOf, target } = await setUp(t);
+  const data = 'x'.repeat(900_000);
+  await source.queue('mail').addBulk(Array.from({ length: 12 }, () => ({ name: 'job', data })));
+  const sizes: number[] = [];
+  const view = intercepting(sourceOf('mail'), async (read) => {
+    const reply = await read();
+    sizes.push(JSON.stringify(reply).length);
+    return reply;
+  });
+  await copyQueues({ from: [view], client });
+  assert.equal(Math.round(Math.max(...sizes) / data.length), 2);
+  assert.equal((await target.queue('mail').getJob('12'))?.data, data);
+});
 
 test('a copy refuses a source that changes meanwhile', { skip }, async (t) => {
   const { client, source, sourceOf, target, stored } = await setUp(t);

@@ -1,5 +1,6 @@
 // Turns the jobs of a queue on Redis into keys of the layout.
 import type { ChildRecord } from '../operations/parents.ts';
+import { textOf } from '../store/given.ts';
 import {
   type ChildKind,
   delayedOrder,
@@ -141,7 +142,7 @@ function initialOf({ list, score, hash, children }: Found, position: number): St
 
 function parentIn(hash: Hash): Status['parent'] {
   const parent = parse<Status['parent']>(hash['parent']);
-  return parent ? { ...parent, id: String(parent.id) } : undefined;
+  return parent ? { ...parent, id: textOf(parent.id) } : undefined;
 }
 
 function changesOf({ hash, lines }: Found): Partial<Status> {

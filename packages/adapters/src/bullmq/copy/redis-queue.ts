@@ -179,7 +179,7 @@ async function inTime<Reply>(reply: Promise<Reply>, signal: AbortSignal | undefi
     return await new Promise<Reply>((resolve, reject) => {
       const message = `Redis has not answered within ${replyTimeoutMs} ms: check the option \`connection\` of the queues in \`from\``;
       timer = setTimeout(() => reject(new Error(message)), replyTimeoutMs);
-      listener = signal && addAbortListener(signal, () => reject(signal.reason));
+      listener = signal && addAbortListener(signal, () => reject(signal.reason as Error));
       reply.then(resolve, reject);
     });
   } finally {
