@@ -120,7 +120,9 @@ function publicExports({ exports }: Manifest): string[] {
 
 /** `pubsub` and `nestjs-throttler` are left out, so that their types are checked strictly: they need no framework. */
 const isAdapter = (name: string): boolean =>
-  /\/(?:bullmq|express-[a-z-]+|keyv|node-cron|opentelemetry|socket\.io|unstorage)$/.test(name);
+  /\/(?:bullmq|express-[a-z-]+|keyv|nestjs-throttler|node-cron|opentelemetry|pubsub|socket\.io|unstorage)$/.test(
+    name,
+  );
 
 /** A program that imports all adapters, or all else that is published. */
 function importEverything(packages: Iterable<Manifest>, adapters: boolean): string {

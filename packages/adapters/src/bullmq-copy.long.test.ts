@@ -172,9 +172,9 @@ test('a copy lists all problems at once, and writes nothing', { skip }, async (t
     /^bull:mail, job 1: it is still locked/,
     /^bull:mail, job 2: the limit for a job's name, data and options is 1024 KiB/,
     /^bull:mail, job 3: the limit for a job's log line is 400 KiB/,
-    /^bull:mail, job c: its unfinished flow reaches the queue bull:above/,
-    /^bull:mail, job p: its unfinished flow reaches the queue bull:below/,
     /^bull:mail, scheduler \w+: this is a `repeat` job of BullMQ 5, named digest.*upsertJobScheduler/,
+    /^bull:mail, job c: its unfinished flow reaches the queue bull:above: add/,
+    /^bull:mail, job p: its unfinished flow reaches the queue bull:below: add/,
   ];
   assert.equal(problems.length, expected.length, problems.join('\n'));
   for (const [index, pattern] of expected.entries()) assert.match(problems[index] ?? '', pattern);
@@ -223,6 +223,37 @@ test('the queue of a finished flow can be copied without the other queue', { ski
   assert.equal((await copy(['reports']))[0]?.counts.waiting, 1);
 });
 
+test('one queue of an unfinished flow is not copied again without the other', { skip }, async (t) => {
+  const { source, target, copy } = await setUp(t);
+  await source
+    .flows()
+    .add({ name: 'parent', queueName: 'reports', children: [{ name: 'child', queueName: 'mail' }] });
+  await copy(['mail', 'reports']);
+  await runAll(target.worker('mail'));
+  await target.queue('reports').obliterate();
+  assert.match(
+    (await problemsOf(copy(['mail', 'reports']))).join(),
+    /reaches the queue bull:mail: that queue has been copied before/,
+  );
+});
+
+test('the log and children of a job with the id de or dn are not taken for deduplication', {
+  skip,
+}, async (t) => {
+  const { source, target, copy } = await setUp(t);
+  for (const jobId of ['de', 'dn']) {
+    const children = ['done', 'left'].map((name) => ({ name, queueName: 'mail' }));
+    await (
+      await source.flows().add({ name: 'parent', queueName: 'mail', opts: { jobId }, children })
+    ).job.log('line');
+  }
+  const worker = source.worker('mail');
+  for (let count = 0; count < 3; count += 1)
+    await (await worker.getNextJob('token')).moveToCompleted(1, 'token', false);
+  await copy(['mail']);
+  assert.deepEqual(await look(target.queue('mail')), await look(source.queue('mail')));
+});
+
 /** Aborts a copy after it has written a part of its first queue. */
 function abortingMidway() {
   const ending = new AbortController();
@@ -255,7 +286,7 @@ test('a half-copied queue runs no job and takes no add, and the same call starts
   });
   const ofStep = (step: string) =>
     ['bull:mail 1000/1499', 'bull:mail 1499/1499', 'bull:reports 1/1'].map((each) => `${step} ${each}`);
-  assert.deepEqual(steps, [...ofStep('check'), ...ofStep('copy')]);
+  assert.deepEqual(steps, ['check', 'copy', 'verify'].flatMap(ofStep));
   const idsOf = async (queue: Queue) => queue.getRanges(['waiting'], 0, -1, true);
   assert.deepEqual(await idsOf(target.queue('mail')), await idsOf(source.queue('mail')));
   assert.equal(await target.queue('mail').getJob('1'), undefined);
@@ -322,6 +353,8 @@ test('a copy refuses a source that changes meanwhile', { skip }, async (t) => {
     (await source.worker('mail').getNextJob('token')).moveToCompleted(1, 'token', false),
   );
   await copyWhile('copy', async () => mail.addJobLog('1500', 'line'));
+  await copyWhile('copy', async () => (await mail.getJob('2'))?.updateData('new'));
+  await copyWhile('verify', async () => mail.remove('2'));
   await assert.rejects(target.queue('mail').add('job', {}), closed);
 });
 

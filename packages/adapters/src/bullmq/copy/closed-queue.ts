@@ -57,7 +57,7 @@ export async function findObstacle(
   if (meta?.layout === unfinishedCopy) return null;
   if (meta !== null && meta.layout !== layoutVersion)
     return `Quorate has it in layout ${meta.layout}: upgrade Quorate`;
-  const ifTrial = 'If the queue in Quorate is only a trial, obliterate it there';
+  const ifTrial = 'If the jobs in Quorate are only a trial, obliterate their queues there';
   if ((meta?.copied?.jobs ?? 0) > 0)
     return `it has been copied before, and has changed on Redis since. A second copy could run jobs twice, so add any newer jobs to Quorate yourself. ${ifTrial}`;
   const options = { revision, ...callOptions };

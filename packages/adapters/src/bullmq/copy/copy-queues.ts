@@ -1,6 +1,6 @@
-// A copy reads Redis twice. The first pass only checks. The second writes into closed queues, which one commit then opens.
+// A copy reads Redis three times: to check it, to write it into closed queues, and to verify that it has not changed meanwhile.
 import { createHash } from 'node:crypto';
-import { compare, operation } from '@quorate/client';
+import { compare, type Operation, operation, QuorateError } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
 import { adapterNames, type AdapterOptions, adapterSpellings } from '../../key-space.ts';
 import { type Counters, layoutVersion, type Meta, QueueKeys, unfinishedCopy } from '../store/layout.ts';
@@ -21,8 +21,8 @@ export type CopyQueuesOptions = AdapterOptions & {
 };
 
 export type CopyProgress = {
-  /** All queues are checked before the first is copied. */
-  readonly step: 'check' | 'copy';
+  /** Each step reads all queues before the next begins. `verify` makes sure that Redis has not changed meanwhile. */
+  readonly step: 'check' | 'copy' | 'verify';
   /** BullMQ's qualified name, such as `bull:mail`. */
   readonly queue: string;
   /** The jobs of this queue that the step has read, of `total`. */
@@ -66,6 +66,14 @@ const progressJobs = 1_000;
 /** The error's message lists this many problems, and its field `problems` has all. */
 const listedProblemsMax = 50;
 
+class SourceChanged extends Error {
+  constructor() {
+    super(
+      'the queues have changed on Redis during the copy: stop their workers and producers, and copy again',
+    );
+  }
+}
+
 /** What one pass has found in a queue. Two passes with the same `digest` have seen the same. */
 type Pass = {
   readonly reading: Reading;
@@ -91,7 +99,7 @@ export async function copyQueues(
   const names = sources.map(({ keys }) => keys.name);
   const stamps = await Promise.all(sources.map(async (source) => source.glance()));
   const checks: Pass[] = [];
-  for (const source of sources) checks.push(await readQueue(new Reading(source, names), options));
+  for (const source of sources) checks.push(await readQueue(new Reading(source, names), 'check', options));
   if (checks.length > 0 && !checks.some(({ exists }) => exists))
     problems.push(
       'Redis has none of these queues: check their names, their prefix and the number of the database',
@@ -110,53 +118,72 @@ export async function copyQueues(
     if (obstacle !== null) problems.push(`${keys.name}: ${obstacle}`);
     due.push(check);
   }
-  refuse('copyQueues has copied nothing', [
-    ...problems,
-    ...checks.flatMap(({ reading }) => reading.problems),
-  ]);
+  const dueNames = due.map(({ reading }) => reading.source.keys.name);
+  const ofQueues = due.flatMap(({ reading }) => [...reading.problems, ...brokenFlows(reading, dueNames)]);
+  refuse('copyQueues has copied nothing', [...problems, ...ofQueues]);
 
-  const isUnchanged = async (): Promise<boolean> => {
+  const checkStamps = async (): Promise<void> => {
     const glances = await Promise.all(sources.map(async (source) => source.glance()));
-    return glances.every(({ stamp }, index) => stamp === stamps[index]?.stamp);
+    if (glances.some(({ stamp }, index) => stamp !== stamps[index]?.stamp)) throw new SourceChanged();
   };
-  if (!(await isUnchanged())) throw sourceChanged('Nothing has been copied');
-  if (due.length > 0) await writeQueues(store, due, revision, options, isUnchanged);
+  await checkStamps();
+  if (due.length > 0) {
+    const targets = await closeQueues(
+      store,
+      due.map(({ reading }) => reading.source.keys),
+      revision,
+    );
+    try {
+      await writeQueues(due, targets, options);
+      // A worker may have taken a job since the last pass has read it.
+      await checkStamps();
+    } catch (error) {
+      if (error instanceof QuorateError || error instanceof SourceChanged)
+        error.message +=
+          '. The queues in Quorate stay closed until copyQueues succeeds, or you call abandonCopy';
+      throw error;
+    }
+    await commit(
+      store,
+      targets.flatMap(({ guards }) => guards),
+      due.flatMap(openingOf),
+    );
+  }
   return { queues: checks.map((check) => reportOf(check.reading, !due.includes(check))) };
 }
 
+/** The queues of an unfinished flow must be copied together. `dueNames` are those that this call will write. */
+function brokenFlows({ source, names, flowQueues }: Reading, dueNames: readonly string[]): string[] {
+  return [...flowQueues].flatMap(([name, jobId]) => {
+    if (dueNames.includes(name)) return [];
+    const remedy = names.includes(name)
+      ? 'that queue has been copied before, and the flow may have gone on there'
+      : 'add that queue to `from`';
+    return `${source.keys.name}, job ${jobId}: its unfinished flow reaches the queue ${name}: ${remedy}`;
+  });
+}
+
 async function writeQueues(
-  store: Store,
   checks: readonly Pass[],
-  revision: number,
+  targets: readonly ClosedQueue[],
   options: CopyQueuesOptions,
-  isUnchanged: () => Promise<boolean>,
 ): Promise<void> {
-  const stayClosed = 'The queues in Quorate stay closed until then, or until you call abandonCopy';
-  const targets = await closeQueues(
-    store,
-    checks.map(({ reading }) => reading.source.keys),
-    revision,
-  );
-  for (const [index, target] of targets.entries()) {
-    const { reading, digest } = checks[index] as Pass;
-    await target.clear();
-    const copy = await readQueue(new Reading(reading.source, reading.names), options, target);
-    if (copy.digest !== digest || copy.reading.problems.length > 0) throw sourceChanged(stayClosed);
+  for (const step of ['copy', 'verify'] as const) {
+    for (const [index, { reading, digest }] of checks.entries()) {
+      const target = step === 'copy' ? targets[index] : undefined;
+      await target?.clear();
+      const pass = await readQueue(new Reading(reading.source, reading.names), step, options, target);
+      if (pass.digest !== digest || pass.reading.problems.length > 0) throw new SourceChanged();
+    }
   }
-  // The digests miss a change to a job that the second pass has read already.
-  if (!(await isUnchanged())) throw sourceChanged(stayClosed);
-  const openings = checks.flatMap(({ reading: { source, jobs }, digest, fields, counters }) => [
-    operation.put(
-      source.keys.meta,
-      JSON.stringify({ layout: layoutVersion, fields, copied: { digest, jobs } } satisfies Meta),
-    ),
+}
+
+function openingOf({ reading: { source, jobs }, digest, fields, counters }: Pass): Operation[] {
+  const meta: Meta = { layout: layoutVersion, fields, copied: { digest, jobs } };
+  return [
+    operation.put(source.keys.meta, JSON.stringify(meta)),
     operation.put(source.keys.counters, JSON.stringify(counters)),
-  ]);
-  await commit(
-    store,
-    targets.flatMap(({ guards }) => guards),
-    openings,
-  );
+  ];
 }
 
 /**
@@ -223,12 +250,13 @@ async function openSources({
 /** Reads a whole queue, and writes it if there is a target. */
 async function readQueue(
   reading: Reading,
+  step: CopyProgress['step'],
   { onProgress }: CopyQueuesOptions,
   target?: ClosedQueue,
 ): Promise<Pass> {
   const { source } = reading;
   const { jobs: total } = await source.glance();
-  const progress = { step: target === undefined ? 'check' : 'copy', queue: source.keys.name } as const;
+  const progress = { step, queue: source.keys.name };
   const [meta, lastId] = await source.read<[string[], string | null]>(['HGETALL', 'meta'], ['GET', 'id']);
   const fields = pairsOf(meta);
   // Every `new Queue` writes these two fields, unless it has `skipMetasUpdate`.
@@ -259,12 +287,6 @@ function reportOf(
   wasCopiedBefore: boolean,
 ): CopiedQueue {
   return { name: source.keys.name, jobs, counts, schedulers, requeued, withoutData, wasCopiedBefore };
-}
-
-function sourceChanged(consequence: string): Error {
-  return new Error(
-    `the queues have changed on Redis during the copy: stop their workers and producers, and run copyQueues again. ${consequence}.`,
-  );
 }
 
 /** Throws if there is a problem. */

@@ -194,10 +194,10 @@ function* detailsOf(reading: Reading, { id, list, hash, lines, children }: Found
     yield { id, command: ['HGET', `${id}:failed`, child], entriesOf };
   }
   const parent = parentIn(hash);
-  if (parent === undefined || list === 'completed' || reading.names.includes(parent.queueKey)) return;
+  if (parent === undefined || list === 'completed' || parent.queueKey === keys.name) return;
   // A failed child may be all that is left of its flow, so ask whether the parent still waits for it.
   const entriesOf = (isAwaited: number): Entry[] => {
-    if (isAwaited > 0) reading.needQueue(id, parent.queueKey);
+    if (isAwaited > 0) reading.flowQueues.set(parent.queueKey, id);
     return [];
   };
   const key = { whole: `${parent.queueKey}:${parent.id}:dependencies` };
@@ -208,7 +208,7 @@ function* detailsOf(reading: Reading, { id, list, hash, lines, children }: Found
 function childEntry(reading: Reading, id: string, kind: ChildKind, child: string, value?: unknown): Entry {
   const known = reading.names.find((name) => child.startsWith(`${name}:`));
   const queue = known ?? child.slice(0, child.lastIndexOf(':'));
-  if (known === undefined && kind === 'unprocessed') reading.needQueue(id, queue);
+  if (kind === 'unprocessed') reading.flowQueues.set(queue, id);
   const record: ChildRecord = { queue, id: child.slice(queue.length + 1), value };
   return { key: reading.source.keys.child(id, kind, child), value: JSON.stringify(record) };
 }

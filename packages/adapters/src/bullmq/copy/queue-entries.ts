@@ -31,7 +31,7 @@ function schedulerEntries(reading: Reading, { id, score: next }: Member, fields:
   // BullMQ too recognizes a scheduler by its count of iterations.
   if (hash['ic'] === undefined) {
     throw new Error(
-      `this is a \`repeat\` job of BullMQ 5, named ${hash['name'] ?? id.split(':')[0]}, which version 6 cannot run: on version 5, replace it with upsertJobScheduler, and remove it with removeRepeatableByKey`,
+      `this is a \`repeat\` job of BullMQ 5, named ${hash['name'] ?? id.split(':')[0]}, or a job scheduler of an early release 5. On the latest BullMQ 5, call upsertJobScheduler for it, and remove a \`repeat\` job with removeRepeatableByKey`,
     );
   }
   const value = JSON.stringify({
@@ -63,10 +63,14 @@ function schedulerEntries(reading: Reading, { id, score: next }: Member, fields:
 async function* deduplicationEntries(reading: Reading): AsyncGenerator<Entry[], void> {
   const { source } = reading;
   // A deduplication id with a TTL outlives its job, so only a scan finds them all.
-  const names = await source.scan('d[en]:*');
-  const idsOf = (start: string): string[] =>
-    names.filter((name) => name.startsWith(start)).map((name) => name.slice(start.length));
-  const holders = source.readEach<string, [string | null, number]>(idsOf('de:'), (id) => [
+  const [held, successorIds]: [string[], string[]] = [[], []];
+  const types = source.readEach<string, [string]>(await source.scan('d[en]:*'), (name) => [['TYPE', name]]);
+  // A job with the id `de` or `dn` has such keys too, for its log and its children.
+  for await (const [name, [type]] of types) {
+    if (name.startsWith('de:') && type === 'string') held.push(name.slice(3));
+    if (name.startsWith('dn:') && type === 'hash') successorIds.push(name.slice(3));
+  }
+  const holders = source.readEach<string, [string | null, number]>(held, (id) => [
     ['GET', `de:${id}`],
     ['PTTL', `de:${id}`],
   ]);
@@ -79,10 +83,11 @@ async function* deduplicationEntries(reading: Reading): AsyncGenerator<Entry[], 
       { key: source.keys.deduplication(id), value: JSON.stringify(holder), ttlSeconds, isTimed: ms >= 0 },
     ];
   }
-  const successors = source.readEach<string, [(string | null)[]]>(idsOf('dn:'), (id) => [
+  const successors = source.readEach<string, [(string | null)[]]>(successorIds, (id) => [
     ['HMGET', `dn:${id}`, 'jid', 'name', 'data', 'opts', 'pk'],
   ]);
   for await (const [id, [[jobId, name, data, opts, parent]]] of successors) {
+    if (!name && !opts) continue;
     yield reading.convert(`deduplication id ${id}`, () => {
       if (parent || !jobId)
         throw new Error(

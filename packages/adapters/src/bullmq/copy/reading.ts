@@ -28,7 +28,8 @@ export class Reading {
   readonly withoutData: string[] = [];
   jobs = 0;
   schedulers = 0;
-  readonly #missingQueues = new Set<string>();
+  /** The queues that unfinished flows reach, each with the id of one job of such a flow. */
+  readonly flowQueues = new Map<string, string>();
 
   constructor(source: RedisQueue, names: readonly string[]) {
     this.source = source;
@@ -48,12 +49,5 @@ export class Reading {
       this.refuse(subject, error instanceof Error ? error.message : String(error));
       return [];
     }
-  }
-
-  /** Notes that a job's flow is unfinished in a queue that is not copied. Each such queue is one problem. */
-  needQueue(jobId: string, name: string): void {
-    if (this.#missingQueues.has(name)) return;
-    this.#missingQueues.add(name);
-    this.refuse(`job ${jobId}`, `its unfinished flow reaches the queue ${name}: add that queue to \`from\``);
   }
 }
