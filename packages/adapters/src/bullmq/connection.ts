@@ -6,7 +6,7 @@ import type { KeysMap, WorkerOptions } from 'bullmq';
 import type { Queues, Role } from './queues.ts';
 import type { Call } from './runner/lane.ts';
 import { connectionClosed, isPassing, pause, throughOutages } from './runner/outages.ts';
-import { QueueKeys } from './store/layout.ts';
+import { clientNameOf, type ClientRecord, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
 import type { Operation } from './store/queue-transaction.ts';
 
@@ -15,14 +15,6 @@ export const shutdownWaitMs = 1_000;
 
 /** What the backend reads from the options of a queue or worker. A worker can change some of them while it runs. */
 export type QueueSettings = Partial<Omit<WorkerOptions, 'connection'>>;
-
-/** What `getWorkers` shows of a process. */
-export type ClientRecord = {
-  readonly name: string;
-  readonly host: string;
-  readonly pid: number;
-  readonly since: number;
-};
 
 /** A call that `close` waits for. Only a call in a lane can be withdrawn. */
 export type TrackedCall<Result> = Pick<Call<Result>, 'result'> & Partial<Pick<Call<Result>, 'withdraw'>>;
@@ -69,7 +61,7 @@ export abstract class Connection extends EventEmitter {
   }
 
   clientName(suffix = ''): string {
-    return `${this.settings.prefix ?? 'bull'}:${Buffer.from(this.#name).toString('base64')}${suffix}`;
+    return clientNameOf(this.settings.prefix ?? 'bull', this.#name) + suffix;
   }
 
   /** Shows this process to `getWorkers` or `getQueueEvents`, with one leased key. */

@@ -1,5 +1,5 @@
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq';
-import { type ClientRecord, Connection } from './connection.ts';
+import { Connection } from './connection.ts';
 import { concurrencyOf, limitedFor } from './operations/claim.ts';
 import { holderIn } from './operations/deduplication.ts';
 import { toJobJson } from './operations/job-table.ts';
@@ -7,6 +7,7 @@ import * as queries from './queries.ts';
 import { KeyBatches } from './runner/key-batches.ts';
 import { numberOf } from './store/given.ts';
 import {
+  type ClientRecord,
   childKinds,
   type FinishedState,
   type Limiter,

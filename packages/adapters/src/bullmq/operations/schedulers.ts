@@ -1,6 +1,6 @@
 import type { JobsOptions, RepeatableOptions } from 'bullmq';
 import { optionOf, textOf } from '../store/given.ts';
-import type { QueueKeys, Scheduler } from '../store/layout.ts';
+import { type QueueKeys, scheduledJobId, type Scheduler } from '../store/layout.ts';
 import { copyOf } from '../store/options.ts';
 import { getJson, type Operation } from '../store/queue-transaction.ts';
 import { convertScheduler } from '../store/records.ts';
@@ -33,10 +33,6 @@ export function iterationOf(id: string, nextOfPattern: number, options: JobsOpti
   return { id: textOf(id), nextOfPattern, jobOptions: copyOf({ ...options, delay: 0 }) };
 }
 
-function jobIdOf(schedulerId: string, dueAt: number): string {
-  return `repeat:${schedulerId}:${dueAt}`;
-}
-
 export async function schedulerOf({ tx, keys }: JobTable, id: string | undefined): Promise<Scheduler | null> {
   const stored = id === undefined ? null : await getJson<Scheduler>(tx, keys.scheduler(id));
   return stored && convertScheduler(stored);
@@ -45,7 +41,7 @@ export async function schedulerOf({ tx, keys }: JobTable, id: string | undefined
 /** Whether this is the latest job of a scheduler, which would stop without it. */
 export async function isLatestScheduled({ queue, id, status }: Job): Promise<boolean> {
   const scheduler = await schedulerOf(queue, status.schedulerId);
-  return scheduler !== null && id === jobIdOf(status.schedulerId as string, scheduler.next);
+  return scheduler !== null && id === scheduledJobId(status.schedulerId as string, scheduler.next);
 }
 
 /** The first time after `now` that is `offset` past a multiple of `every`. */
@@ -86,7 +82,7 @@ export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[str
     run: async (tx) => {
       const queue = new JobTable(tx, keys);
       const before = await schedulerOf(queue, id);
-      const pending = before && (await queue.load(jobIdOf(id, before.next)));
+      const pending = before && (await queue.load(scheduledJobId(id, before.next)));
       const isReplaced = pending !== null && (await isReplaceable(pending));
       if (isReplaced) await purge(pending);
       let next = upsert.nextOfPattern;
@@ -98,9 +94,9 @@ export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[str
         offset = Math.floor(offset || next - Math.floor(next / every) * every);
       }
       // If the scheduler's earlier job was promoted, its id is that of the next job again. With Redis, the new job wins.
-      const taken = isReplaced && !every ? await queue.load(jobIdOf(id, next)) : null;
+      const taken = isReplaced && !every ? await queue.load(scheduledJobId(id, next)) : null;
       if (taken !== null) await purge(taken);
-      for (let slots = 0; (await queue.content(jobIdOf(id, next))) !== null; slots += 1) {
+      for (let slots = 0; (await queue.content(scheduledJobId(id, next))) !== null; slots += 1) {
         if (!every) throw new Refusal('scheduledIdTaken', { command: 'addJobScheduler' });
         if (slots === slotsMax) throw new Refusal('scheduledSlotsTaken', { command: 'addJobScheduler' });
         next += every;
@@ -124,12 +120,12 @@ export function advanceScheduler(
     run: async (tx) => {
       const queue = new JobTable(tx, keys);
       const before = await schedulerOf(queue, id);
-      if (before === null || producerId !== jobIdOf(id, before.next)) return null;
+      if (before === null || producerId !== scheduledJobId(id, before.next)) return null;
       const every = before.every ?? optionOf(jobOptions.repeat?.every);
       const offset = before.offset ?? optionOf(jobOptions.repeat?.offset) ?? 0;
       const next = every ? nextOfInterval(before.next, tx.now, every, offset) : nextOfPattern;
-      if ((await queue.content(jobIdOf(id, next))) !== null) {
-        queue.emit('duplicated', { jobId: jobIdOf(id, next) });
+      if ((await queue.content(scheduledJobId(id, next))) !== null) {
+        queue.emit('duplicated', { jobId: scheduledJobId(id, next) });
         return null;
       }
       const scheduler = { ...before, next, iterations: before.iterations + 1 };
@@ -152,7 +148,7 @@ async function schedule(
   tx.put(keys.schedule({ id, next }), '');
   tx.put(keys.scheduler(id), JSON.stringify(scheduler));
   await queue.nextId();
-  const [jobId, delay] = [jobIdOf(id, next), Math.max(0, next - tx.now)];
+  const [jobId, delay] = [scheduledJobId(id, next), Math.max(0, next - tx.now)];
   const opts = { ...options, jobId, delay };
   const relations = { schedulerId: id, deduplicationId: opts.deduplication?.id };
   await enqueue(queue, { id: jobId, name, data, opts, timestamp: tx.now, relations }, true);
@@ -167,7 +163,7 @@ export function removeScheduler(keys: QueueKeys, id: string): Operation<boolean>
       const queue = new JobTable(tx, keys);
       const scheduler = await schedulerOf(queue, id);
       if (scheduler === null) return false;
-      const job = await queue.load(jobIdOf(id, scheduler.next));
+      const job = await queue.load(scheduledJobId(id, scheduler.next));
       if (job?.status.state === 'delayed') {
         await queue.delete(job);
         queue.emit('removed', { jobId: job.id, prev: 'delayed' });

@@ -110,6 +110,14 @@ export type Metrics = {
   readonly length: number;
 };
 
+/** A running `Worker` or `QueueEvents`. */
+export type ClientRecord = {
+  readonly name: string;
+  readonly host: string;
+  readonly pid: number;
+  readonly since: number;
+};
+
 /** An event has BullMQ's fields, with its name in `event`. `[value]` stands for the JSON of the value, which then needs no escapes. */
 export type QueueEvent = Readonly<Record<string, string | number | readonly [unknown]>>;
 
@@ -231,6 +239,29 @@ export function nameIn(key: string): string {
   return name.replaceAll(/%(?:u([\dA-F]{4})|([\dA-F]{2}))/g, (_, long?: string, short?: string) =>
     String.fromCharCode(Number.parseInt(long ?? short ?? '', 16)),
   );
+}
+
+/** What follows the qualified name in the keys of a queue. */
+const keyEnd =
+  /^(?:(?:meta|counters|limiter)$|(?:job|status|queued|active|completed|failed|waiting-children|children|log|deduplication|successor|scheduler|schedule|metrics|events|clients)\/)/;
+
+/** Whether a key has the form of a queue's key. `depth` is the number of segments in the adapter's prefix, if that is known. */
+export function isQueueKey(key: string, depth?: number): boolean {
+  for (let start = 0, at = 0, end; (end = key.indexOf('/', start)) >= 0; start = end + 1, at += 1) {
+    if (at === (depth ?? at) && key.slice(start, end).includes(':') && keyEnd.test(key.slice(end + 1)))
+      return true;
+  }
+  return false;
+}
+
+/** BullMQ's name for a worker of a queue. A worker's own name follows after `:w:`. */
+export function clientNameOf(prefix: string, queueName: string): string {
+  return `${prefix}:${Buffer.from(queueName).toString('base64')}`;
+}
+
+/** The id of a scheduler's job. */
+export function scheduledJobId(schedulerId: string, dueAt: number): string {
+  return `repeat:${schedulerId}:${dueAt}`;
 }
 
 /** The queue to which a key belongs. */

@@ -1,0 +1,105 @@
+// One queue's schedulers, active jobs and failures. The fields are picked one by one, so that no data, result or token gets out.
+import type { CallOptions, KeyValue, QuorateClient } from '@quorate/client';
+import { textOf } from '../store/given.ts';
+import {
+  type JobRecord,
+  nameIn,
+  numberIn,
+  QueueKeys,
+  scheduledJobId,
+  type State,
+  type Status,
+} from '../store/layout.ts';
+import type { FoundQueue } from './find-queues.ts';
+import { dateOf, StoredValues } from './stored-values.ts';
+
+export type QueueDetails = {
+  /** The number of all schedulers. */
+  readonly schedulerCount: number;
+  /** The next one first. A scheduler has stopped if its latest job has finished, or is `missing`. */
+  readonly schedulers: readonly {
+    readonly id: string;
+    readonly nextDueAt: Date | null;
+    readonly jobState: State | 'missing';
+  }[];
+  /** The oldest first. A job without a `deadline` has no claim. */
+  readonly active: readonly {
+    readonly id: string;
+    readonly startedAt: Date | null;
+    readonly deadline: Date | null;
+    readonly processedBy: string | null;
+  }[];
+  /** The latest first. */
+  readonly failures: readonly {
+    readonly id: string;
+    readonly failedAt: Date | null;
+    readonly reason: string | null;
+  }[];
+  readonly problem: string | null;
+};
+
+/** A status can have 500 KiB, and a job's record 1 MiB. */
+const jobsAtOnce = 16;
+
+/** Reads the first `limit` of each list, at one revision. */
+export async function readDetails(
+  store: QuorateClient,
+  queue: FoundQueue,
+  limit: number,
+  callOptions: CallOptions,
+): Promise<QueueDetails> {
+  const keys = new QueueKeys(queue.qualifiedName);
+  const values = new StoredValues();
+  const schedule = await store.rangePage(
+    { prefix: keys.schedule() },
+    { limit, keysOnly: true, ...callOptions },
+  );
+  const options = { revision: schedule.revision, ...callOptions };
+  const listed = { limit, keysOnly: true, ...options };
+  const [active, failed] = await Promise.all([
+    store.rangePage({ prefix: keys.index('active') }, listed),
+    store.rangePage({ prefix: keys.index('failed') }, { ...listed, sort: { order: 'descending' } }),
+  ]);
+
+  const statusOf = async (id: string): Promise<Status | null> => {
+    const status = await store.get(keys.status(id), options);
+    if (status !== null) return values.parse<Status>(status, ({ state }) => typeof state === 'string');
+    const record = await store.get(keys.job(id), options);
+    return (
+      values.parse<JobRecord>(record, ({ initial }) => typeof initial?.state === 'string')?.initial ?? null
+    );
+  };
+  const describe = async <Row>(
+    entries: readonly KeyValue[],
+    rowOf: (id: string, time: number) => Promise<Row>,
+  ): Promise<Row[]> => {
+    const rows: Row[] = [];
+    while (rows.length < entries.length) {
+      const part = entries.slice(rows.length, rows.length + jobsAtOnce).map((entry) => entry.keyText());
+      rows.push(...(await Promise.all(part.map(async (key) => rowOf(nameIn(key), numberIn(key))))));
+    }
+    return rows;
+  };
+  const optionalText = (text: string | undefined): string | null =>
+    text === undefined ? null : textOf(text);
+  return {
+    schedulerCount: schedule.count,
+    schedulers: await describe(schedule.items, async (id, next) => {
+      const jobState = (await statusOf(scheduledJobId(id, next)))?.state ?? 'missing';
+      return { id, nextDueAt: dateOf(next), jobState };
+    }),
+    active: await describe(active.items, async (id, time) => {
+      const { claim, processedBy } = (await statusOf(id)) ?? {};
+      return {
+        id,
+        startedAt: dateOf(time),
+        deadline: dateOf(claim?.deadline),
+        processedBy: optionalText(processedBy),
+      };
+    }),
+    failures: await describe(failed.items, async (id, time) => {
+      return { id, failedAt: dateOf(time), reason: optionalText((await statusOf(id))?.failedReason) };
+    }),
+    problem: values.problem,
+  };
+}
