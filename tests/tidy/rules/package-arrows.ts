@@ -21,7 +21,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   bench: ['client'],
   playground: ['raft'],
   adapters: ['client'],
-  cli: ['server', 'client', 'bench', 'certificates', 'simulator'],
+  cli: ['server', 'client', 'adapters', 'bench', 'certificates', 'simulator'],
 };
 
 /** Packages whose code is bundled with all that it imports, so that nobody installs that. */

@@ -26,6 +26,7 @@ export const clientCommands: CommandTable = {
   lock: async () => (await import('./ownership.ts')).addLock,
   elect: async () => (await import('./ownership.ts')).addElect,
   jobs: async () => (await import('./jobs.ts')).addJobs,
+  queues: async () => (await import('./queues.ts')).addQueues,
   status: async () => (await import('./status.ts')).addStatus,
   usage: async () => (await import('./usage.ts')).addUsage,
   member: async () => (await import('./member.ts')).addMember,

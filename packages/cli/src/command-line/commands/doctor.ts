@@ -14,6 +14,7 @@ import { findTwoTimelines } from '../doctor/history-id-check.ts';
 import { checkMember } from '../doctor/member-checks.ts';
 import { showMissingBackup } from '../doctor/missing-backup.ts';
 import { addressCommands } from '../doctor/offered-commands.ts';
+import { checkQueues } from '../doctor/queue-check.ts';
 import { ServiceProbe } from '../doctor/service.ts';
 import { tellsOfSecret } from '../doctor/silence-advice.ts';
 import { findStale } from '../doctor/stale-check.ts';
@@ -25,7 +26,7 @@ import { readClusterVersion } from '../connection/read-cluster-version.ts';
 
 const description = `Checks a cluster and prints how to repair what is wrong.
 
-The command asks every endpoint and every member. It checks that they are one cluster with one history and the same settings, and the leader, the quorum, the releases, the alarms and the backup. Each voter must follow the leader and have caught up, and the leader looks whether the backup's objects are still there. Each member examines its disk, peers, clock and certificates, and reports recurring warnings and alert conditions. If there are two histories, or the alarm STALE is raised, the command reports that and skips the other checks. The exit code is 1 if a check has failed, and 0 if there are only warnings. To wait until a member can be stopped, use "quorate member safe-to-stop".`;
+The command asks every endpoint and every member. It checks that they are one cluster with one history and the same settings, and the leader, the quorum, the releases, the alarms and the backup. Each voter must follow the leader and have caught up, and the leader looks whether the backup's objects are still there. Each member examines its disk, peers, clock and certificates, and reports recurring warnings and alert conditions. It also names up to ten of BullMQ's queues that have failed jobs, or waiting jobs and no worker; that is only information. If there are two histories, or the alarm STALE is raised, the command reports that and skips the other checks. The exit code is 1 if a check has failed, and 0 if there are only warnings. To wait until a member can be stopped, use "quorate member safe-to-stop".`;
 
 /** `quorate doctor` */
 export function addDoctor(program: Command, cli: Invocation): void {
@@ -57,9 +58,12 @@ export function addDoctor(program: Command, cli: Invocation): void {
     const hasSecret = survey.usesSecret || members.some(tellsOfSecret);
     // Listing the alarms needs a leader, and would wait for one until the timeout.
     const isLeaderless = members.every(({ status }) => status === null || status.leader === 0n);
-    const { alarms, largest } = await cli.request(options, async (client) => {
-      const found = isLeaderless ? null : await findAlarms(client, context);
+    const { alarms, largest, queues } = await cli.request(options, async (client) => {
+      const [found, ofQueues] = isLeaderless
+        ? [null, []]
+        : await Promise.all([findAlarms(client, context), checkQueues(client, call)]);
       return {
+        queues: ofQueues,
         alarms: found,
         largest: await explainNoSpace(client, found ?? [], { signal: context.signal }),
       };
@@ -79,6 +83,7 @@ export function addDoctor(program: Command, cli: Invocation): void {
       ...ofCluster,
       ...showMissingBackup(members, [...ofCluster, ...ofMembers], host?.release === null),
       ...ofMembers,
+      ...queues,
     ]);
   });
 }

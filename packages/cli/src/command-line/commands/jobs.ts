@@ -3,6 +3,7 @@ import { printable } from '@quorate/protocol/printable';
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
+import { shown, timeText } from '../format/cells.ts';
 import { formatTable } from '../format/table.ts';
 import { parseCount, parseDuration } from '../format/units.ts';
 import { Interruption } from '../interruption.ts';
@@ -135,13 +136,4 @@ function historyText(runs: readonly RunRecord[]): string {
   if (failed === undefined) return table;
   const lines = (failed.errorDetails ?? failed.error ?? '').split('\n').map(shown);
   return `${table}\nthe error of ${timeText(failed.dueAt)}:\n${lines.join('\n')}\n`;
-}
-
-function timeText(time: Date): string {
-  return time.toISOString().replace(/\.\d+Z$/, 'Z');
-}
-
-/** Names and errors come from others, and must not control the terminal. */
-function shown(text: string): string {
-  return printable(Buffer.from(text));
 }

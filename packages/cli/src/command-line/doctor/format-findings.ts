@@ -2,13 +2,16 @@ import type { Context } from '../context.ts';
 import { formatTable } from '../format/table.ts';
 import { styled } from '../output.ts';
 import type { Finding } from './examination.ts';
+import { queuesCheck } from './queue-check.ts';
 
 const marks = { ok: ['green', 'ok'], warning: ['yellow', 'warning'], failure: ['red', 'FAILED'] } as const;
+/** A green `ok` beside failed jobs would mislead. */
+const information = ['cyan', 'info'] as const;
 
 /** A table of the findings, followed by their advice. */
 export function formatFindings(findings: readonly Finding[], { stdout }: Context): string {
   const rows = findings.map(({ check, member, severity, text }) => {
-    const [colour, word] = marks[severity];
+    const [colour, word] = check === queuesCheck ? information : marks[severity];
     return [check, member ?? '', styled(stdout, colour, word), text];
   });
   const advised = findings.filter(({ advice }) => advice !== null);

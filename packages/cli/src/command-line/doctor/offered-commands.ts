@@ -6,7 +6,7 @@ import type { ExaminedMember, Finding } from './examination.ts';
 
 /** A command that sends requests, up to its closing quotation mark. Its arguments may be quoted for a shell. */
 const request =
-  /"quorate (?:alarm|cluster-version|compact|del|doctor|member|status|usage|user)\b(?:'[^']*'|\\'|[^"'\\])*(?=")/g;
+  /"quorate (?:alarm|cluster-version|compact|del|doctor|member|queues|status|usage|user)\b(?:'[^']*'|\\'|[^"'\\])*(?=")/g;
 const listing = /"quorate backup list(?=")/g;
 /** The options of a member that say where its bucket is, and how to reach it. */
 const bucketOption = /^backup-(s3-.+|ca-file|credentials-file)$/;

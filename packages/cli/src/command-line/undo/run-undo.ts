@@ -1,3 +1,4 @@
+import { isQueueKey } from '@quorate/adapters/internal/queues';
 import { QuorateError } from '@quorate/client';
 import { type Cluster, hasCode, type Undo, UndoError } from '@quorate/client/internal/undo';
 import { CliError } from '../cli-error.ts';
@@ -10,7 +11,7 @@ import type { Invocation } from '../invocation.ts';
 import { write } from '../output.ts';
 import { prepareUndo, progressOn } from './preview.ts';
 import { originOf, toRequest, type UndoCommand, type UndoOptions } from './undo-options.ts';
-import { conflictsText, keyToJson, previewText, previewToJson, toCliError } from './undo-text.ts';
+import { conflictsText, keyToJson, previewText, previewToJson, queuesNote, toCliError } from './undo-text.ts';
 import { discard, journalOf, warnOfUnfinished } from './unfinished.ts';
 
 type Status = 'dry-run' | 'nothing-to-do' | 'done' | 'failed';
@@ -59,9 +60,11 @@ async function confirmAndApply(undo: Undo, request: UndoCommand, cli: Invocation
   const { context } = cli;
   const { options } = request;
   const { preview, changes } = undo;
+  const changesQueues = await hasQueueKey(undo);
   const asks = options.yes !== true && options.dryRun !== true && changes.count > 0;
   if (options.json !== true || asks) {
-    await write(options.json === true ? context.stderr : context.stdout, previewText(request, undo));
+    const text = previewText(request, undo) + (changesQueues ? queuesNote : '');
+    await write(options.json === true ? context.stderr : context.stdout, text);
   }
   if (undo.kept !== null && undo.kept.progress.position > 0) {
     context.stderr.write(
@@ -69,7 +72,7 @@ async function confirmAndApply(undo: Undo, request: UndoCommand, cli: Invocation
     );
   }
   const finish = (status: Status, text: string): Promise<void> =>
-    cli.print(options, { status, ...previewToJson(preview), ...resultToJson(undo) }, text);
+    cli.print(options, { status, ...previewToJson(preview), changesQueues, ...resultToJson(undo) }, text);
   if (changes.count === 0) {
     // This removes the plans that are complete, or taken back.
     if (options.dryRun !== true) await undo.write(true);
@@ -85,6 +88,11 @@ async function confirmAndApply(undo: Undo, request: UndoCommand, cli: Invocation
   if (problem === null) return await finish('done', doneText(undo, request));
   await finish('failed', '');
   throw problem;
+}
+
+async function hasQueueKey({ changes }: Undo): Promise<boolean> {
+  for await (const { key } of changes) if (isQueueKey(Buffer.from(key).toString())) return true;
+  return false;
 }
 
 /** Resolves to the error if not everything was written. */
