@@ -71,6 +71,7 @@ const sections: readonly Section[] = [
       'docs/operating/monitoring.md',
       'docs/operating/console.md',
       'docs/operating/troubleshooting.md',
+      'docs/operating/stuck-jobs.md',
       'docs/operating/diverged-data.md',
       'docs/operating/members.md',
       'docs/operating/space.md',
