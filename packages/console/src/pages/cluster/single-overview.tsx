@@ -3,6 +3,7 @@ import type { MemberReport, MemberState } from '../../api/cluster-report.ts';
 import { may, readableSpans } from '../../api/rights.ts';
 import { formatBytes, formatSpan } from '../../components/units.ts';
 import { addressOf } from '../../navigation/location.ts';
+import { addressOfQueues, queuePrefix } from '../live/bullmq/use-queues.ts';
 import { listedMax } from '../live/jobs/job-api.ts';
 import { useJobs } from '../live/jobs/use-jobs.ts';
 import { Alarms } from './alarms.tsx';
@@ -10,6 +11,7 @@ import { HealthBanner } from './health-banner.tsx';
 import { remarksOn, remarksOnVersion } from './health.ts';
 import { type Answer, backupAnswer, jobsAnswer, singleHealthOf, spaceAnswer } from './single-member.ts';
 import type { ClusterView } from './use-cluster.ts';
+import { useQueuesAnswer } from './use-queues-answer.ts';
 
 type SingleOverviewProps = {
   readonly api: Api;
@@ -28,6 +30,7 @@ export function SingleOverview({ api, view, error, member, state }: SingleOvervi
   const { report, versions, receivedMs } = view;
   const backup = backupAnswer(report, state, receivedMs);
   const jobs = useJobsAnswer(api);
+  const queues = useQueuesAnswer(api);
   const lines = [
     ...remarksOn(report, receivedMs),
     ...remarksOnVersion(versions),
@@ -44,6 +47,9 @@ export function SingleOverview({ api, view, error, member, state }: SingleOvervi
         <Card title="Backup" answer={backup} address={addressOf('backups')} />
         <Card title="Space" answer={spaceAnswer(state, member.alarms)} address={addressOf('usage')} />
         <Card title="Scheduled jobs" answer={jobs} address={addressOf('live', { view: 'jobs' })} />
+        {queues !== null && (
+          <Card title="Jobs of queues" answer={queues} address={addressOfQueues(queuePrefix())} />
+        )}
       </div>
     </>
   );

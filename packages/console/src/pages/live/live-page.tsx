@@ -3,6 +3,8 @@ import type { Api } from '../../api/api.ts';
 import { may, readableSpans } from '../../api/rights.ts';
 import { addressOf } from '../../navigation/location.ts';
 import type { PageProps } from '../page.ts';
+import { BullmqView } from './bullmq/bullmq-view.tsx';
+import { useKnownQueues } from './bullmq/use-queues.ts';
 import { ChangeFeed } from './changes/change-feed.ts';
 import { ChangesView } from './changes/changes-view.tsx';
 import { defaultPrefix } from './changes/default-prefix.ts';
@@ -16,6 +18,7 @@ const views = [
   { name: 'locks', title: 'Locks' },
   { name: 'leases', title: 'Leases' },
   { name: 'jobs', title: 'Jobs', isOffered: () => readableSpans().length > 0 },
+  { name: 'queues', title: 'Queues' },
   { name: 'sessions', title: 'Sessions', isOffered: may.administer },
 ] as const;
 
@@ -26,11 +29,13 @@ const views = [
 export function LivePage({ api, query }: PageProps) {
   const shown = views.find(({ name }) => name === query.get('view')) ?? views[0];
   const feed = useFeed(api, query);
+  const hasQueues = useKnownQueues(api) !== null;
   return (
     <div class="live">
       <nav class="views" aria-label="Views">
         {views
           .filter((view) => !('isOffered' in view) || view.isOffered())
+          .filter((view) => view.name !== 'queues' || hasQueues || view === shown)
           .map(({ name, title }) => (
             <a
               key={name}
@@ -45,6 +50,7 @@ export function LivePage({ api, query }: PageProps) {
       {shown.name === 'locks' && <QueuesView api={api} />}
       {shown.name === 'leases' && <LeasesView api={api} />}
       {shown.name === 'jobs' && <JobsView api={api} />}
+      {shown.name === 'queues' && <BullmqView api={api} query={query} />}
       {shown.name === 'sessions' && <SessionsView api={api} />}
     </div>
   );
