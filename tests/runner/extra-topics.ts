@@ -117,6 +117,7 @@ export const extraTopics: readonly ExtraTopic[] = [
     sources: [
       'packages/{console,playground}/**',
       'packages/api/src/{browse,reports}/**',
+      'packages/adapters/src/bullmq/store/layout.ts',
       'packages/server/src/fronts/http/**',
       'packages/cli/src/command-line/console/**',
       'docs/{.vitepress,typedoc}/**',
