@@ -63,11 +63,9 @@ export async function readDetails(
 
   const statusOf = async (id: string): Promise<Status | null> => {
     const status = await store.get(keys.status(id), options);
-    if (status !== null) return values.parse<Status>(status, ({ state }) => typeof state === 'string');
+    if (status !== null) return values.parse<Status>(status, isStatus);
     const record = await store.get(keys.job(id), options);
-    return (
-      values.parse<JobRecord>(record, ({ initial }) => typeof initial?.state === 'string')?.initial ?? null
-    );
+    return values.parse<JobRecord>(record, ({ initial }) => isStatus(initial))?.initial ?? null;
   };
   const describe = async <Row>(
     entries: readonly KeyValue[],
@@ -81,7 +79,7 @@ export async function readDetails(
     return rows;
   };
   const optionalText = (text: string | undefined): string | null =>
-    text === undefined ? null : textOf(text);
+    text === undefined || text === null ? null : textOf(text);
   return {
     schedulerCount: schedule.count,
     schedulers: await describe(schedule.items, async (id, next) => {
@@ -89,7 +87,7 @@ export async function readDetails(
       return { id, nextDueAt: dateOf(next), jobState };
     }),
     active: await describe(active.items, async (id, time) => {
-      const { claim, processedBy } = (await statusOf(id)) ?? {};
+      const { claim, processedBy } = (await statusOf(id)) ?? values.noteMissingJob(id) ?? {};
       return {
         id,
         startedAt: dateOf(time),
@@ -98,8 +96,17 @@ export async function readDetails(
       };
     }),
     failures: await describe(failed.items, async (id, time) => {
-      return { id, failedAt: dateOf(time), reason: optionalText((await statusOf(id))?.failedReason) };
+      const status = (await statusOf(id)) ?? values.noteMissingJob(id);
+      return { id, failedAt: dateOf(time), reason: optionalText(status?.failedReason) };
     }),
     problem: values.problem,
   };
+}
+
+/** Checks the fields that are shown as text. Release 0.9.0 stores a number as it was given. */
+function isStatus(status: Status | undefined): boolean {
+  return (
+    typeof status?.state === 'string' &&
+    ![status.failedReason, status.processedBy].some((text: unknown) => text instanceof Object)
+  );
 }

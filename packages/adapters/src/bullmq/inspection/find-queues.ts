@@ -1,5 +1,5 @@
 import type { CallOptions, QuorateClient } from '@quorate/client';
-import { isQueueKey, queueOf } from '../store/layout.ts';
+import { isQueueKey, QueueKeys, queueOf } from '../store/layout.ts';
 
 export type FoundQueue = {
   /** The name that the program gave, such as `mail`. */
@@ -31,12 +31,23 @@ export async function findQueues(
     const last: Uint8Array | undefined = items.at(-1)?.key;
     from = last === undefined ? null : afterFolder(Buffer.from(last));
   }
-  const queues = [...names].slice(0, max).map((qualifiedName) => ({
-    // BullMQ allows colons in a prefix, but not in a name.
-    name: qualifiedName.slice(qualifiedName.lastIndexOf(':') + 1),
-    qualifiedName,
-  }));
-  return { queues, isComplete: names.size <= max };
+  return { queues: [...names].slice(0, max).map(foundQueue), isComplete: names.size <= max };
+}
+
+/** The queues that a name can mean. For a qualified name, this reads only that queue's keys. */
+export async function findQueuesNamed(
+  store: QuorateClient,
+  name: string,
+  callOptions: CallOptions,
+): Promise<FoundQueue[]> {
+  if (!name.includes(':'))
+    return (await findQueues(store, Infinity, callOptions)).queues.filter((queue) => queue.name === name);
+  return (await store.count({ prefix: new QueueKeys(name).root }, callOptions)) > 0 ? [foundQueue(name)] : [];
+}
+
+/** BullMQ allows colons in a prefix, but not in a name. */
+function foundQueue(qualifiedName: string): FoundQueue {
+  return { name: qualifiedName.slice(qualifiedName.lastIndexOf(':') + 1), qualifiedName };
 }
 
 /** The first possible key after the top folder of `key`, or after the key itself if it is in none. `0` follows `/`. */

@@ -17,6 +17,12 @@ export class StoredValues {
     this.problem ??= `the value of the key ${entry.keyText()} is damaged`;
     return null;
   }
+
+  /** Notes an entry of an index without a job, which a partial undo or a deletion by hand can leave. */
+  noteMissingJob(id: string): null {
+    this.problem ??= `the job ${id} is listed, but its keys are missing`;
+    return null;
+  }
 }
 
 /** Null for anything that is no time. Release 0.9.0 stores a `timestamp` that was given as text unconverted. */

@@ -81,7 +81,10 @@ export async function readSummary(
   }
   const head = (indexOf('waiting')?.items[0] ?? indexOf('prioritized')?.items[0])?.keyText();
   const record = head === undefined ? null : await store.get(keys.job(nameIn(head)), options);
-  const headCreatedAt = dateOf(values.parse<JobRecord>(record, (job) => 'timestamp' in job)?.timestamp);
+  const headCreatedAt = dateOf(
+    values.parse<JobRecord>(record, (job) => dateOf(job.timestamp) !== null)?.timestamp,
+  );
+  if (head !== undefined && record === null) values.noteMissingJob(nameIn(head));
   const counts = Object.fromEntries(states.map((state) => [state, indexOf(state)?.count ?? 0])) as Record<
     State,
     number

@@ -178,7 +178,7 @@ test('a queue is found by its name and prefix, also without meta', async (t) => 
   const { client, run, text, json, queue } = await setUp(t);
   assert.equal(
     await text('queues'),
-    'no queue has keys below the prefix "bullmq/"; --prefix names another one\n',
+    'there is no queue below "bullmq/"; --prefix gives the whole beginning of the keys, with its last /\n',
   );
   assert.deepEqual(await json('queues'), { queues: [] });
   await queue('mail', { skipMetasUpdate: true }).addBulk(
@@ -228,7 +228,8 @@ test('a closed, unknown or damaged queue gets a line, and hides no other', async
     'head/job/1': 'private {',
     'later/meta': '{"layout":2}',
     'meta/meta': '{"layout":1}',
-    'status/status/1': 'null',
+    'status/status/1': '{"state":"failed","failedReason":{"toString":1}}',
+    'stray/queued/waiting/4000000000000001/7': '',
   };
   for (const [key, value] of Object.entries(damage)) await client.put(`bullmq/bull:${key}`, value, patient);
   const [table = '', problems = ''] = (await text('queues')).split('\n\n');
@@ -238,6 +239,7 @@ test('a closed, unknown or damaged queue gets a line, and hides no other', async
     'head: the value of the key bull:head/job/1 is damaged',
     'later: it is stored in layout 2, which this release cannot read: upgrade Quorate',
     'meta: the value of the key bull:meta/meta is damaged',
+    'stray: the job 7 is listed, but its keys are missing',
     '',
   ]);
   const { failures, problem } = await json('queues', 'status');
@@ -272,7 +274,7 @@ test('doctor names queues with failed jobs or without a worker, as information',
 });
 
 test('doctor names ten queues of the first 1,000, and goes on if it may not read them', async (t) => {
-  const { client, json } = await setUp(t);
+  const { client, run, json } = await setUp(t);
   const keys = Array.from({ length: 1_001 }, (_, index) => `bullmq/bull:q${index}/failed/0000000000000001/1`);
   await Promise.all(keys.map(async (key) => client.put(key, '', patient)));
   const findings = ofQueues(await json('doctor'));
@@ -284,11 +286,19 @@ test('doctor names ten queues of the first 1,000, and goes on if it may not read
   assert.equal((await json('queues')).queues.length, 1_001);
 
   for (const name of ['root', 'guest']) await client.users.add(name, { password: 'secret', ...patient });
-  await client.roles.add('root', patient);
-  await client.users.grantRole('root', 'root', patient);
+  for (const name of ['root', 'guest']) {
+    await client.roles.add(name, patient);
+    await client.users.grantRole(name, name, patient);
+  }
+  await client.roles.grantPermission('guest', 'read', { prefix: 'bullmq/bull:q7/' }, patient);
   await client.authentication.enable(patient);
   const denied = await json('doctor', '--user=guest:secret');
   assert.deepEqual([ofQueues(denied), denied.findings.length > 0], [[], true]);
+  assert.match(
+    (await run('queues', '--user=guest:secret')).stderr,
+    /right to read the keys below "bullmq\/"/,
+  );
+  assert.equal((await json('queues', 'bull:q7', '--user=guest:secret')).counts.failed, 1);
 });
 
 test("undo's preview says to stop workers and producers if it changes a queue", async (t) => {

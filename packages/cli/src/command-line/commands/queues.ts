@@ -1,14 +1,16 @@
 import {
   defaultPrefix,
   findQueues,
+  findQueuesNamed,
   type FoundQueue,
   type QueueDetails,
   readDetails,
   readSummaries,
   readSummary,
 } from '@quorate/adapters/internal/queues';
+import { QuorateError } from '@quorate/client';
 import type { Command } from 'commander';
-import { usageError } from '../cli-error.ts';
+import { CliError, usageError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
 import { shown } from '../format/cells.ts';
 import { detailsText, queuesText } from '../format/queue-text.ts';
@@ -45,16 +47,31 @@ export function addQueues(program: Command, cli: Invocation): void {
     .option('--json', 'print JSON, with every reason in full');
   withConnection(command).action(async (name: string | undefined, options: QueuesOptions) => {
     const limit = parseCount('--limit', options.limit, 1, 1_000);
+    const prefix = `"${shown(options.prefix)}"`;
+    const prefixHint = '--prefix gives the whole beginning of the keys, with its last /';
     await cli.request(options, async (client, call) => {
       const store = client.namespace(options.prefix);
-      const { queues: found } = await findQueues(store, Infinity, call);
-      const none = `no queue has keys below the prefix "${shown(options.prefix)}"; --prefix names another one`;
+      const explainDenial = (cause: unknown): never => {
+        if (!(cause instanceof QuorateError && cause.code === 'permission-denied')) throw cause;
+        const hint = 'If you may read only one queue, give its qualified name, such as bull:mail.';
+        throw new CliError(`permission denied: this needs the right to read the keys below ${prefix}`, {
+          hint,
+          cause,
+        });
+      };
       if (name === undefined) {
+        const { queues: found } = await findQueues(store, Infinity, call).catch(explainDenial);
         const queues = await readSummaries(store, found, call);
-        return cli.print(options, { queues }, queues.length === 0 ? `${none}\n` : queuesText(queues));
+        const none = `there is no queue below ${prefix}; ${prefixHint}\n`;
+        return cli.print(options, { queues }, queues.length === 0 ? none : queuesText(queues));
       }
-      if (found.length === 0) throw usageError(none);
-      const queue = queueNamed(name, found);
+      const [queue, ...others] = await findQueuesNamed(store, name, call).catch(explainDenial);
+      if (queue === undefined)
+        throw usageError(
+          `there is no queue ${shown(name)} below ${prefix}`,
+          `"quorate queues" lists the queues. ${prefixHint}.`,
+        );
+      if (others.length > 0) throw ambiguity(name, [queue, ...others]);
       const summary = await readSummary(store, queue, call);
       const details = summary.counts === null ? unreadable : await readDetails(store, queue, limit, call);
       const whole = { ...summary, ...details, problem: summary.problem ?? details.problem };
@@ -63,14 +80,10 @@ export function addQueues(program: Command, cli: Invocation): void {
   });
 }
 
-function queueNamed(name: string, queues: readonly FoundQueue[]): FoundQueue {
-  const [first, ...others] = queues.filter((queue) => queue.name === name || queue.qualifiedName === name);
-  if (first === undefined)
-    throw usageError(`there is no queue ${shown(name)}`, '"quorate queues" lists the queues.');
-  if (others.length === 0) return first;
-  const some = [first, ...others].slice(0, 10).map(({ qualifiedName }) => shown(qualifiedName));
-  throw usageError(
-    `${others.length + 1} queues have the name ${shown(name)}`,
+function ambiguity(name: string, queues: readonly FoundQueue[]): CliError {
+  const some = queues.slice(0, 10).map(({ qualifiedName }) => shown(qualifiedName));
+  return usageError(
+    `${queues.length} queues have the name ${shown(name)}`,
     `Give a qualified name: ${some.join(', ')}`,
   );
 }

@@ -20,7 +20,7 @@ const signs: Readonly<Record<Action, string>> = { create: '+', update: '~', dele
 const columnsMax = { key: 200, value: 60 };
 
 export const queuesNote =
-  'This changes queues of BullMQ. Stop their workers and producers first, or jobs can be stranded. Jobs that have finished since then run again.\n';
+  'Some of these keys look like queues of BullMQ. Stop their workers and producers first, or jobs can be stranded. Jobs that have finished since then run again.\n';
 
 export function previewText({ prefix, origin }: UndoRequest, undo: Undo): string {
   const { changes, isAtomic, kept, writer } = undo;
