@@ -1,7 +1,7 @@
 import { OptionNames } from '@quorate/client/internal';
 import type { IQueueBackend } from 'bullmq';
 import { QuorateBackend } from './bullmq/backend.ts';
-import { Breathers } from './bullmq/background/breathers.ts';
+import { Breathers } from './bullmq/claims/breathers.ts';
 import { storeOf } from './bullmq/store/prefix.ts';
 import { Queues } from './bullmq/queues.ts';
 import { adapterNames, type AdapterOptions, adapterSpellings } from './key-space.ts';

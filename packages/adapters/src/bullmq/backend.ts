@@ -9,8 +9,8 @@ import type {
   RetryOptions,
   StreamReadRaw,
 } from 'bullmq';
-import { EventStream, trimEvents } from './background/events.ts';
-import type { QueueSettings } from './connection.ts';
+import { EventStream, trimEvents } from './waits/events.ts';
+import type { QueueSettings } from './base-backend.ts';
 import { addJob, addJobs, type Addition, toAddition } from './operations/add.ts';
 import * as changes from './operations/changes.ts';
 import {
@@ -30,7 +30,7 @@ import { durationOf, linesOf, nameOf, numberOf, optionOf, textOf } from './store
 import { type Counters, type FinishedState, QueueKeys } from './store/layout.ts';
 import { copyOf, correctWorkerOptions } from './store/options.ts';
 import { QueueReader } from './store/queue-reader.ts';
-import type { Operation } from './store/queue-transaction.ts';
+import type { QueueOperation } from './store/queue-transaction.ts';
 import { WorkingBackend } from './working-backend.ts';
 
 type BulkEntry = { job: JobJson; jobId: string };
@@ -338,7 +338,10 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   /** Runs the steps of a sweep, and resolves to the ids of the jobs that they have changed. */
-  async #sweep(start: Sweep, step: (position: Sweep, count: number) => Operation<Swept>): Promise<string[]> {
+  async #sweep(
+    start: Sweep,
+    step: (position: Sweep, count: number) => QueueOperation<Swept>,
+  ): Promise<string[]> {
     const ids: string[] = [];
     for (let position: Sweep | null = start; position !== null; ) {
       const swept: Swept = await this.submit(step(position, ids.length));

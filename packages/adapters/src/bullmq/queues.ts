@@ -1,19 +1,19 @@
 import type { QuorateClient } from '@quorate/client';
-import type { Breathers } from './background/breathers.ts';
-import { trimEvents } from './background/events.ts';
-import { FinishChecks } from './background/finish-checks.ts';
+import type { Breathers } from './claims/breathers.ts';
+import { trimEvents } from './waits/events.ts';
+import { FinishChecks } from './waits/finish-checks.ts';
 import { applyRetention, type Retention } from './operations/retention.ts';
 import type { LaneMemory } from './runner/commit.ts';
 import { Contention } from './runner/contention.ts';
 import { type Call, Lane } from './runner/lane.ts';
-import { isPassing, type ProducerTimeouts, withinTime } from './runner/outages.ts';
+import { isTransient, type ProducerTimeouts, withinTime } from './runner/outages.ts';
 import { RangeBounds } from './runner/range-bounds.ts';
 import { ReadCache } from './runner/read-cache.ts';
 import { ReadGate } from './runner/read-gate.ts';
 import { RecentMap } from './runner/recent-map.ts';
 import type { FinishedState, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
-import type { Operation } from './store/queue-transaction.ts';
+import type { QueueOperation } from './store/queue-transaction.ts';
 
 /** The calls of workers wait through outages. All other calls are a producer's. */
 export type Role = 'producer' | 'worker';
@@ -22,7 +22,7 @@ export type Role = 'producer' | 'worker';
 const trimmingEvents = 1_000;
 /** BullMQ's default for the length of a queue's events. */
 const defaultEventsMax = 10_000;
-/** What a lane has learned outlasts its idle times, for so many lanes. */
+/** An idle lane is removed, but the `LaneMemory` of this many lanes is kept. */
 const rememberedLanesMax = 64;
 
 /** What the backends of one factory share: a lane for each busy queue and role, and the cleanups that follow commits. */
@@ -49,7 +49,7 @@ export class Queues {
     this.#timeouts = timeouts;
   }
 
-  submit<Result>(queue: QueueKeys, role: Role, operation: Operation<Result>): Call<Result> {
+  submit<Result>(queue: QueueKeys, role: Role, operation: QueueOperation<Result>): Call<Result> {
     const name = `${role} ${queue.name}`;
     const lane =
       this.#lanes.get(name) ??
@@ -122,7 +122,7 @@ export class Queues {
     if (running.has(kind)) return;
     const done = work().catch((error: unknown) => {
       // A later commit starts the cleanup again.
-      if (isPassing(error) || (error as { code?: unknown }).code === 'client-closed') return;
+      if (isTransient(error) || (error as { code?: unknown }).code === 'client-closed') return;
       process.emitWarning(
         `bullmq: cannot remove old ${kind === 'events' ? kind : `${kind} jobs`} of ${queue.name}: ${String(error)}`,
         'QuorateWarning',

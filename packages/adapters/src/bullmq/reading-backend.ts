@@ -1,5 +1,5 @@
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq';
-import { Connection } from './connection.ts';
+import { BaseBackend } from './base-backend.ts';
 import { concurrencyOf, limitedFor } from './operations/claim.ts';
 import { holderIn } from './operations/deduplication.ts';
 import { toJobJson } from './operations/job-table.ts';
@@ -24,7 +24,7 @@ import { slice } from './store/slices.ts';
 type Answer<Method extends 'getDependencies' | 'paginate' | 'getMetrics'> = ReturnType<IQueueBackend[Method]>;
 
 /** The methods of BullMQ's backend that only read. `IQueueBackend` has their contracts. */
-export abstract class ReadingBackend extends Connection {
+export abstract class ReadingBackend extends BaseBackend {
   readonly #batches = new KeyBatches({
     read: async (query, weigh) => this.read(query, weigh),
     writeCount: () => this.queues.writeCount,

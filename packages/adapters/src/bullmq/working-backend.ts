@@ -6,11 +6,11 @@ import type {
   MoveToWaitingChildrenOpts,
   RetryJobOpts,
 } from 'bullmq';
-import { renewClaims } from './background/renew-claims.ts';
-import { type ClaimRequest, Renewals } from './background/renewals.ts';
-import { StalledCheck } from './background/stalled-check.ts';
-import { waitForJob, type WakeUp } from './background/wait-for-job.ts';
-import { briefly, shutdownWaitMs, type TrackedCall } from './connection.ts';
+import { renewClaims } from './claims/renew-claims.ts';
+import { type ClaimRequest, Renewals } from './claims/renewals.ts';
+import { StalledCheck } from './claims/stalled-check.ts';
+import { waitForJob, type WakeUp } from './waits/wait-for-job.ts';
+import { briefly, shutdownWaitMs, type TrackedCall } from './base-backend.ts';
 import { updateProgress } from './operations/changes.ts';
 import { type Claimant, claimJob, type Next } from './operations/claim.ts';
 import {
@@ -26,11 +26,11 @@ import {
 } from './operations/finish.ts';
 import { ReadingBackend } from './reading-backend.ts';
 import { connectionClosed, pause } from './runner/outages.ts';
-import { optionOf, textOf } from './store/given.ts';
+import { noToken, optionOf, textOf } from './store/given.ts';
 import type { Status } from './store/layout.ts';
 import { checkSize, cutFailure, cutStacktrace } from './store/limits.ts';
 import { type Keep, metricsMinutesOf, retentionOf } from './store/options.ts';
-import type { Operation } from './store/queue-transaction.ts';
+import type { QueueOperation } from './store/queue-transaction.ts';
 
 /** A claim promotes due jobs for so many commits, about as many as Redis does, before it takes the best one so far. */
 const promotionStepsMax = 64;
@@ -125,7 +125,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     id: string,
     from: number,
     delay: number,
-    token = '0',
+    token = noToken,
     options: MoveToDelayedOpts = {},
   ): Promise<Next | []> {
     const changes = failureOf(options.fieldsToUpdate);
@@ -137,7 +137,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     return this.#handOver(following, request);
   }
 
-  async retryJob(id: string, isFirst: boolean, token = '0', options: RetryJobOpts = {}): Promise<void> {
+  async retryJob(id: string, isFirst: boolean, token = noToken, options: RetryJobOpts = {}): Promise<void> {
     await this.#end(id, token, (held) => retryJob(held, isFirst, failureOf(options.fieldsToUpdate)));
   }
 
@@ -149,7 +149,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     return this.#end(id, token, (held) => awaitChildren(held, child && `${child.queue}:${child.id}`));
   }
 
-  async moveJobFromActiveToWait(id: string, token = '0'): Promise<number> {
+  async moveJobFromActiveToWait(id: string, token = noToken): Promise<number> {
     return this.#end(id, token, returnJob);
   }
 
@@ -247,7 +247,11 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   /** Commits an operation that ends a claim. */
-  async #end<Result>(id: string, token: string, ending: (held: Held) => Operation<Result>): Promise<Result> {
+  async #end<Result>(
+    id: string,
+    token: string,
+    ending: (held: Held) => QueueOperation<Result>,
+  ): Promise<Result> {
     const held = this.#held(id, token);
     const call = this.queues.submit(this.queue, this.role, ending(held));
     return this.renewals.end(held, this.track(call), call.conflicts);
@@ -270,7 +274,7 @@ export abstract class WorkingBackend extends ReadingBackend {
 
   /** Passes a claim to the renewals. Resolves to null if its job has been lost already. */
   async #keep(next: Next, request: Request, mayWait: boolean): Promise<Next | null> {
-    if (next[0] === null || request.token === '0') return next;
+    if (next[0] === null || request.token === noToken) return next;
     return (await this.renewals.add(next[0].id, request, mayWait)) ? next : null;
   }
 

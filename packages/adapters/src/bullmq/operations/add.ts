@@ -2,7 +2,7 @@ import type { JobJson } from 'bullmq';
 import { optionOf, textOf } from '../store/given.ts';
 import { QueueKeys, type Status } from '../store/layout.ts';
 import { copyOf } from '../store/options.ts';
-import type { Operation, QueueTransaction } from '../store/queue-transaction.ts';
+import type { QueueOperation, QueueTransaction } from '../store/queue-transaction.ts';
 import { deduplicate, holderIn } from './deduplication.ts';
 import { enqueue, type NewJob } from './enqueue.ts';
 import { type Job, JobTable, keyOf, parentKeyOf } from './job-table.ts';
@@ -34,9 +34,9 @@ export function toAddition(
 /** The parents that a call has touched, by their keys: those that got only completed children may be ready to run. */
 type Parents = Map<string, Job | 'waits'>;
 
-export function addJob(addition: Addition): Operation<string> {
+export function addJob(addition: Addition): QueueOperation<string> {
   return {
-    reads: readsOf(addition),
+    expectedReads: readsOf(addition),
     prefetch: async (tx) => prefetch(tx, [addition]),
     run: async (tx) => {
       const parents: Parents = new Map();
@@ -48,9 +48,12 @@ export function addJob(addition: Addition): Operation<string> {
 }
 
 /** Adds jobs to any queues in one commit. A job that is refused gives BullMQ's negative code, as with Redis. */
-export function addJobs(home: QueueKeys, additions: readonly Addition[]): Operation<(string | number)[]> {
+export function addJobs(
+  home: QueueKeys,
+  additions: readonly Addition[],
+): QueueOperation<(string | number)[]> {
   return {
-    reads: additions.reduce((sum, addition) => sum + readsOf(addition), additions.length),
+    expectedReads: additions.reduce((sum, addition) => sum + readsOf(addition), additions.length),
     prefetch: async (tx) => prefetch(tx, additions),
     run: async (tx) => {
       const table = new JobTable(tx, home);

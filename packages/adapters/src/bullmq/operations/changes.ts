@@ -8,7 +8,7 @@ import {
   type Status,
 } from '../store/layout.ts';
 import { checkSize } from '../store/limits.ts';
-import type { Operation } from '../store/queue-transaction.ts';
+import { nearlyAlone, type QueueOperation } from '../store/queue-transaction.ts';
 import { moveToDelayed, moveToReady, promote } from './enqueue.ts';
 import { type Job, JobTable, parentKeyOf } from './job-table.ts';
 import { detach, parentOf, reportRetry } from './parents.ts';
@@ -24,14 +24,14 @@ function onJob<Result>(
   { queue, id }: JobName,
   command: string,
   run: (job: Job) => Promise<Result>,
-): Operation<Result> {
+): QueueOperation<Result> {
   return {
     prefetch: async (tx) => new JobTable(tx, queue).load(id),
     run: async (tx) => run(await new JobTable(tx, queue).require(id, command)),
   };
 }
 
-export function updateData(name: JobName, data: unknown): Operation<void> {
+export function updateData(name: JobName, data: unknown): QueueOperation<void> {
   return onJob(name, 'updateData', async ({ queue, id }) => {
     const record = JSON.stringify({ ...(await queue.content(id)), data });
     checkSize('name, data and options', record);
@@ -39,7 +39,7 @@ export function updateData(name: JobName, data: unknown): Operation<void> {
   });
 }
 
-export function updateProgress(name: JobName, text: string): Operation<void> {
+export function updateProgress(name: JobName, text: string): QueueOperation<void> {
   checkSize('progress', text);
   return onJob(name, 'updateProgress', async (job) => {
     job.queue.update(job, { progress: JSON.parse(text) });
@@ -57,7 +57,7 @@ function trimLog(job: Job, log: NonNullable<Status['log']>, keep: number): numbe
 }
 
 /** Resolves to the number of lines. That is above `keep` if `shortenLog` must remove more. */
-export function addLog(name: JobName, line: string, keep: number): Operation<number> {
+export function addLog(name: JobName, line: string, keep: number): QueueOperation<number> {
   checkSize('log line', line);
   return onJob(name, 'addLog', async (job) => {
     const { start, end } = job.status.log ?? { start: 0, end: 0 };
@@ -67,7 +67,7 @@ export function addLog(name: JobName, line: string, keep: number): Operation<num
 }
 
 /** One step of removing all but `keep` lines. Resolves to the number of lines that are left. */
-export function shortenLog({ queue, id }: JobName, keep: number): Operation<number> {
+export function shortenLog({ queue, id }: JobName, keep: number): QueueOperation<number> {
   return {
     run: async (tx) => {
       const job = await new JobTable(tx, queue).load(id);
@@ -76,7 +76,7 @@ export function shortenLog({ queue, id }: JobName, keep: number): Operation<numb
   };
 }
 
-export function changeDelay(name: JobName, delay: number): Operation<void> {
+export function changeDelay(name: JobName, delay: number): QueueOperation<void> {
   const command = 'changeDelay';
   return onJob(name, command, async (job) => {
     if (job.status.state !== 'delayed')
@@ -85,7 +85,7 @@ export function changeDelay(name: JobName, delay: number): Operation<void> {
   });
 }
 
-export function changePriority(name: JobName, priority: number, isFirst: boolean): Operation<void> {
+export function changePriority(name: JobName, priority: number, isFirst: boolean): QueueOperation<void> {
   return onJob(name, 'changePriority', async (job) => {
     const { queue, status } = job;
     const isReady = status.state === 'waiting' || status.state === 'prioritized';
@@ -94,7 +94,7 @@ export function changePriority(name: JobName, priority: number, isFirst: boolean
   });
 }
 
-export function promoteJob({ queue, id }: JobName): Operation<void> {
+export function promoteJob({ queue, id }: JobName): QueueOperation<void> {
   return {
     prefetch: async (tx) => new JobTable(tx, queue).prefetch(id),
     run: async (tx) => {
@@ -117,7 +117,7 @@ export function retryFinished(
   state: FinishedState,
   isFirst: boolean,
   options: RetryOptions,
-): Operation<void> {
+): QueueOperation<void> {
   const command = 'reprocessJob';
   return onJob(name, command, async (job) => {
     if (job.status.state !== state) throw new Refusal('wrongState', { command, job: job.id, state });
@@ -134,7 +134,7 @@ export function retryFinished(
  * One step of `retryJobs` or `promoteJobs`. As with Redis, these calls ignore priorities. `last` is the latest time of a
  * finished job, or the latest position of a delayed one, so that no job is taken again after it has run.
  */
-export function requeueStep(keys: QueueKeys, position: Sweep, last: number): Operation<Swept> {
+export function requeueStep(keys: QueueKeys, position: Sweep, last: number): QueueOperation<Swept> {
   const requeue = async (job: Job): Promise<void> => {
     const isFinished = job.status.state !== 'delayed';
     if (isFinished) await reportRetry(job);
@@ -142,11 +142,11 @@ export function requeueStep(keys: QueueKeys, position: Sweep, last: number): Ope
   };
   const choose = ({ status }: Job, entry: string): boolean | 'end' =>
     status.state === 'delayed' ? positionOfDelayed(status) <= last : numberIn(entry) <= last || 'end';
-  return { reads: 100, run: async (tx) => sweep(new JobTable(tx, keys), position, choose, requeue) };
+  return { weight: nearlyAlone, run: async (tx) => sweep(new JobTable(tx, keys), position, choose, requeue) };
 }
 
 /** Resolves to false if the parent was not waiting for this child. */
-export function leaveParent(name: JobName, parentKey: string | undefined): Operation<boolean> {
+export function leaveParent(name: JobName, parentKey: string | undefined): QueueOperation<boolean> {
   const command = 'removeChildDependency';
   return onJob(name, command, async (job) => {
     // The caller's object may still name a parent that the job has left.

@@ -1,7 +1,7 @@
 import type { JobJson, RateLimiterOptions } from 'bullmq';
-import { noLimit, numberOf, optionOf } from '../store/given.ts';
+import { noLimit, noToken, numberOf, optionOf } from '../store/given.ts';
 import { digits, type Limiter, type Meta, nameIn, numberIn, type QueueKeys } from '../store/layout.ts';
-import { getJson, type NextRank, type Operation } from '../store/queue-transaction.ts';
+import { getJson, type NextRank, type QueueOperation } from '../store/queue-transaction.ts';
 import { promote } from './enqueue.ts';
 import { type Job, JobTable, toJobJson } from './job-table.ts';
 
@@ -26,9 +26,13 @@ let claims = 0;
  * Resolves to null if it must be repeated, as when more due jobs must be promoted first and `mustDecide` is not set. A starving
  * claim does so too, so that the ends of jobs that wait behind it in the lane can commit.
  */
-export function claimJob(keys: QueueKeys, claimant: Claimant, mustDecide: boolean): Operation<Next | null> {
+export function claimJob(
+  keys: QueueKeys,
+  claimant: Claimant,
+  mustDecide: boolean,
+): QueueOperation<Next | null> {
   return {
-    reads: 2,
+    expectedReads: 2,
     prefetch: async (tx, nextRank) =>
       tx.isStarving || prefetchClaim(new JobTable(tx, keys), claimant, nextRank),
     run: async (tx) => (tx.isStarving ? null : claim(new JobTable(tx, keys), claimant, mustDecide)),
@@ -99,8 +103,7 @@ function activate(job: Job, { token, name, lockDuration }: Claimant): Job {
   return queue.update(job, {
     state: 'active',
     order: `${digits(now)}-${digits(claims, 6)}`,
-    // BullMQ's token 0 asks for no lock.
-    claim: token === '0' ? undefined : { token, deadline: now + lockDuration },
+    claim: token === noToken ? undefined : { token, deadline: now + lockDuration },
     processedOn: now,
     processedBy: name || status.processedBy,
     attemptsStarted: (status.attemptsStarted ?? 0) + 1,

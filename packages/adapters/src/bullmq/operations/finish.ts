@@ -1,6 +1,7 @@
 // The ways in which a worker lets go of an active job.
+import { noToken } from '../store/given.ts';
 import { digits, type FinishedState, type Limiter, type QueueKeys, type Status } from '../store/layout.ts';
-import { getJson, type Operation, type QueueTransaction } from '../store/queue-transaction.ts';
+import { getJson, type QueueOperation, type QueueTransaction } from '../store/queue-transaction.ts';
 import { claim, type Claimant, type Next, prefetchClaim, promoteDue } from './claim.ts';
 import { releaseAtFinish } from './deduplication.ts';
 import { moveToDelayed, moveToReady, waitingChildrenSlot } from './enqueue.ts';
@@ -39,8 +40,8 @@ export type Finished = {
 /** Refuses the call unless the job is active under this token. An overdue claim still counts. */
 function checkHeld({ id, status }: Job, token: string, command: string): void {
   const subject = { command, job: id, state: 'active' };
-  if (token !== '0' && status.claim === undefined) throw new Refusal('missingLock', subject);
-  if (token !== '0' && status.claim?.token !== token) throw new Refusal('otherLock', subject);
+  if (token !== noToken && status.claim === undefined) throw new Refusal('missingLock', subject);
+  if (token !== noToken && status.claim?.token !== token) throw new Refusal('otherLock', subject);
   if (status.state !== 'active') throw new Refusal('wrongState', subject);
 }
 
@@ -49,19 +50,19 @@ function onHeld<Result>(
   { queue, id }: Held,
   command: string,
   run: (job: Job) => Promise<Result>,
-): Operation<Result> {
+): QueueOperation<Result> {
   return {
-    reads: 2,
+    expectedReads: 2,
     prefetch: async (tx) => Promise.allSettled([tx.get(queue.status(id)), tx.get(queue.counters)]),
     run: async (tx) => run(await new JobTable(tx, queue).require(id, command)),
   };
 }
 
-export function finishJob(finish: Finish): Operation<Finished> {
+export function finishJob(finish: Finish): QueueOperation<Finished> {
   const { id, state, retention, metricsMinutes } = finish;
   return {
-    // With its claim, a finish has six writes. A batch should not prefetch for more operations than it can commit.
-    reads: (retention.count ?? 0) > 0 || retention.age !== undefined ? 7 : 5,
+    // The six writes of a finish and its claim fill a commit sooner than its reads. A lower weight would prefetch for operations that do not fit.
+    weight: (retention.count ?? 0) > 0 || retention.age !== undefined ? 7 : 5,
     prefetch: async (tx, nextRank) => {
       const queue = new JobTable(tx, finish.queue);
       const claimant = finish.next(tx);
@@ -135,7 +136,7 @@ export function delayJob(
   held: Held,
   time: { readonly from: number; readonly delay: number },
   { changes, countsAttempt, next }: { changes: Partial<Status>; countsAttempt: boolean; next: NextClaimant },
-): Operation<Following> {
+): QueueOperation<Following> {
   const delaying = onHeld(held, 'moveToDelayed', async (job): Promise<Following> => {
     checkHeld(job, held.token, 'moveToDelayed');
     const attemptsMade = (job.status.attemptsMade ?? 0) + Number(countsAttempt);
@@ -147,7 +148,7 @@ export function delayJob(
   });
   return {
     ...delaying,
-    reads: 4,
+    expectedReads: 4,
     prefetch: async (tx, nextRank) => {
       const claimant = next(tx);
       const claiming = claimant && prefetchClaim(new JobTable(tx, held.queue), claimant, nextRank);
@@ -157,7 +158,7 @@ export function delayJob(
 }
 
 /** Retries an active job without a backoff. */
-export function retryJob(held: Held, isFirst: boolean, changes: Partial<Status>): Operation<void> {
+export function retryJob(held: Held, isFirst: boolean, changes: Partial<Status>): QueueOperation<void> {
   return onHeld(held, 'retryJob', async (job) => {
     const { queue, status } = job;
     checkHeld(job, held.token, 'retryJob');
@@ -168,10 +169,10 @@ export function retryJob(held: Held, isFirst: boolean, changes: Partial<Status>)
 }
 
 /** Puts an active job back as the next one to run. Resolves to the milliseconds that the rate limit's window has left. */
-export function returnJob(held: Held): Operation<number> {
+export function returnJob(held: Held): QueueOperation<number> {
   return onHeld(held, 'moveJobFromActiveToWait', async (job) => {
     const { queue, status } = job;
-    if (held.token !== '0' || status.state === 'active') {
+    if (held.token !== noToken || status.state === 'active') {
       checkHeld(job, held.token, 'moveJobFromActiveToWait');
       moveToReady(job, await queue.frontSlot(status.priority));
     }
@@ -181,7 +182,7 @@ export function returnJob(held: Held): Operation<number> {
 }
 
 /** Lets an active job wait for its children, or for the one with the key `child`. Resolves to false if there is none. */
-export function awaitChildren(held: Held, child: string | undefined): Operation<boolean> {
+export function awaitChildren(held: Held, child: string | undefined): QueueOperation<boolean> {
   const command = 'moveToWaitingChildren';
   const awaiting = onHeld(held, command, async (job) => {
     const { queue, id } = job;

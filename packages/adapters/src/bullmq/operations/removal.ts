@@ -1,6 +1,6 @@
 // Removals. Those without a bound go in steps, each of which leaves a valid queue.
 import { childKinds, nameIn, numberIn, type QueueKeys, type State, states } from '../store/layout.ts';
-import type { Operation } from '../store/queue-transaction.ts';
+import { nearlyAlone, type QueueOperation } from '../store/queue-transaction.ts';
 import { releaseAtRemoval } from './deduplication.ts';
 import { isLocked, type Job, JobTable, keyOf } from './job-table.ts';
 import { detach, loadChild, purge } from './parents.ts';
@@ -43,18 +43,23 @@ export async function sweep(
   return { ids, next: isOver ? null : { state, from: `${entries.at(-1)}\0`, left: left - entries.length } };
 }
 
-function cleanup<Result>(keys: QueueKeys, run: (queue: JobTable) => Promise<Result>): Operation<Result> {
-  return { reads: 100, freesSpace: true, run: async (tx) => run(new JobTable(tx, keys)) };
+function cleanup<Result>(keys: QueueKeys, run: (queue: JobTable) => Promise<Result>): QueueOperation<Result> {
+  return { weight: nearlyAlone, freesSpace: true, run: async (tx) => run(new JobTable(tx, keys)) };
 }
 
-export function drainStep(keys: QueueKeys, position: Sweep): Operation<Swept> {
+export function drainStep(keys: QueueKeys, position: Sweep): QueueOperation<Swept> {
   return cleanup(keys, async (queue) =>
     sweep(queue, position, async (job) => !(await isLatestScheduled(job)), purge),
   );
 }
 
 /** Removes jobs that are not newer than `time`. `before` have been removed by earlier steps. */
-export function cleanStep(keys: QueueKeys, position: Sweep, time: number, before: number): Operation<Swept> {
+export function cleanStep(
+  keys: QueueKeys,
+  position: Sweep,
+  time: number,
+  before: number,
+): QueueOperation<Swept> {
   const choose: Choice = async (job, entry) => {
     const { queue, id, status } = job;
     if (['completed', 'failed', 'waiting-children'].includes(status.state))
@@ -71,7 +76,7 @@ export function cleanStep(keys: QueueKeys, position: Sweep, time: number, before
 }
 
 /** Resolves to true while more is left. As with Redis, a parent stays if it waits for children in another queue. */
-export function obliterateStep(keys: QueueKeys, force: boolean): Operation<boolean> {
+export function obliterateStep(keys: QueueKeys, force: boolean): QueueOperation<boolean> {
   return cleanup(keys, async (queue) => {
     const { tx } = queue;
     const removable = states.filter((state) => state !== 'waiting-children');
@@ -117,7 +122,7 @@ export function removeStep(
   keys: QueueKeys,
   id: string,
   extent: 'alone' | 'if-childless' | 'tree',
-): Operation<'removed' | 'locked' | 'more'> {
+): QueueOperation<'removed' | 'locked' | 'more'> {
   const removing = cleanup(keys, async (queue) => {
     const job = await queue.load(id);
     if (job === null) return 'removed';
@@ -128,7 +133,7 @@ export function removeStep(
     await removeOne(job);
     return 'removed';
   });
-  return { ...removing, reads: 3, prefetch: async (tx) => new JobTable(tx, keys).prefetch(id) };
+  return { ...removing, weight: 3, prefetch: async (tx) => new JobTable(tx, keys).prefetch(id) };
 }
 
 /**
@@ -157,11 +162,11 @@ async function removeTree(root: Job, ancestors: Set<string>): Promise<boolean> {
 }
 
 /** Removes an unprocessed child whose own such children are gone, unless it is locked or has failed. */
-export function removeUnprocessed(keys: QueueKeys, id: string): Operation<void> {
+export function removeUnprocessed(keys: QueueKeys, id: string): QueueOperation<void> {
   const removing = cleanup(keys, async (queue) => {
     const job = await queue.load(id);
     if (job !== null && !isLocked(job.status, queue.tx.now) && job.status.state !== 'failed')
       await removeOne(job);
   });
-  return { ...removing, reads: 4, prefetch: async (tx) => new JobTable(tx, keys).prefetch(id) };
+  return { ...removing, weight: 4, prefetch: async (tx) => new JobTable(tx, keys).prefetch(id) };
 }

@@ -1,6 +1,6 @@
 import { type FinishedState, nameIn, numberIn, type QueueKeys } from '../store/layout.ts';
 import type { Retention } from '../store/options.ts';
-import type { NextRank, Operation } from '../store/queue-transaction.ts';
+import { nearlyAlone, type NextRank, type QueueOperation } from '../store/queue-transaction.ts';
 import { JobTable } from './job-table.ts';
 import { detach } from './parents.ts';
 
@@ -59,6 +59,6 @@ export function applyRetention(
   keys: QueueKeys,
   state: FinishedState,
   retention: Retention,
-): Operation<boolean> {
-  return { reads: 100, run: async (tx) => removeExcess(new JobTable(tx, keys), state, retention) };
+): QueueOperation<boolean> {
+  return { weight: nearlyAlone, run: async (tx) => removeExcess(new JobTable(tx, keys), state, retention) };
 }

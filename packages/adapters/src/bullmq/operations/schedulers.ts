@@ -2,7 +2,7 @@ import type { JobsOptions, RepeatableOptions } from 'bullmq';
 import { optionOf, textOf } from '../store/given.ts';
 import { type QueueKeys, scheduledJobId, type Scheduler } from '../store/layout.ts';
 import { copyOf } from '../store/options.ts';
-import { getJson, type Operation } from '../store/queue-transaction.ts';
+import { getJson, type QueueOperation } from '../store/queue-transaction.ts';
 import { convertScheduler } from '../store/records.ts';
 import { enqueue } from './enqueue.ts';
 import { type Job, JobTable } from './job-table.ts';
@@ -72,12 +72,12 @@ async function isReplaceable({ queue, status: { state } }: Job): Promise<boolean
 }
 
 /** Creates or changes a scheduler, and replaces its next job. Resolves to that job's id and delay. */
-export function upsertScheduler(keys: QueueKeys, upsert: Upsert): Operation<[string, number]> {
+export function upsertScheduler(keys: QueueKeys, upsert: Upsert): QueueOperation<[string, number]> {
   const { id, rules, template, jobOptions } = upsert;
   const { name, pattern, tz, limit, startDate, endDate } = rules;
   const [every, givenOffset] = [rules.every, rules.offset].map(optionOf);
   return {
-    reads: 6,
+    expectedReads: 6,
     prefetch: async (tx) => Promise.allSettled([tx.get(keys.scheduler(id)), tx.get(keys.counters)]),
     run: async (tx) => {
       const queue = new JobTable(tx, keys);
@@ -114,7 +114,7 @@ export function advanceScheduler(
   keys: QueueKeys,
   { id, nextOfPattern, jobOptions }: Iteration,
   producerId: string | undefined,
-): Operation<string | null> {
+): QueueOperation<string | null> {
   return {
     prefetch: async (tx) => Promise.allSettled([tx.get(keys.scheduler(id)), tx.get(keys.counters)]),
     run: async (tx) => {
@@ -156,7 +156,7 @@ async function schedule(
 }
 
 /** Removes a scheduler, and its next job if that is still delayed. Resolves to false if there is no such scheduler. */
-export function removeScheduler(keys: QueueKeys, id: string): Operation<boolean> {
+export function removeScheduler(keys: QueueKeys, id: string): QueueOperation<boolean> {
   return {
     freesSpace: true,
     run: async (tx) => {

@@ -1,7 +1,7 @@
 // Changes to a queue as a whole.
 import { isDeepStrictEqual } from 'node:util';
 import type { Limiter, Meta, QueueEvent, QueueKeys } from '../store/layout.ts';
-import { getJson, type Operation } from '../store/queue-transaction.ts';
+import { getJson, type QueueOperation } from '../store/queue-transaction.ts';
 import { freeId } from './deduplication.ts';
 import { JobTable } from './job-table.ts';
 
@@ -24,11 +24,11 @@ async function setFields(
 export function changeMeta(
   keys: QueueKeys,
   changes: Readonly<Record<string, string | number | null>>,
-): Operation<number> {
+): QueueOperation<number> {
   return { run: async (tx) => setFields(new JobTable(tx, keys), changes) };
 }
 
-export function setPaused(keys: QueueKeys, isPaused: boolean): Operation<void> {
+export function setPaused(keys: QueueKeys, isPaused: boolean): QueueOperation<void> {
   return {
     run: async (tx) => {
       const queue = new JobTable(tx, keys);
@@ -39,7 +39,7 @@ export function setPaused(keys: QueueKeys, isPaused: boolean): Operation<void> {
 }
 
 /** Lets no job of a rate-limited worker start for this time. */
-export function setRateLimit(keys: QueueKeys, ms: number): Operation<void> {
+export function setRateLimit(keys: QueueKeys, ms: number): QueueOperation<void> {
   const count = Number.MAX_SAFE_INTEGER;
   return {
     run: async (tx) => tx.put(keys.limiter, JSON.stringify({ count, until: tx.now + ms } satisfies Limiter)),
@@ -47,7 +47,7 @@ export function setRateLimit(keys: QueueKeys, ms: number): Operation<void> {
 }
 
 /** Resolves to 1 if a window was open, and otherwise to 0. */
-export function removeRateLimit(keys: QueueKeys): Operation<number> {
+export function removeRateLimit(keys: QueueKeys): QueueOperation<number> {
   return {
     run: async (tx) => {
       const window = await getJson<Limiter>(tx, keys.limiter);
@@ -57,10 +57,10 @@ export function removeRateLimit(keys: QueueKeys): Operation<number> {
   };
 }
 
-export function removeDeduplication(keys: QueueKeys, id: string, jobId?: string): Operation<number> {
+export function removeDeduplication(keys: QueueKeys, id: string, jobId?: string): QueueOperation<number> {
   return { run: async (tx) => freeId(new JobTable(tx, keys), id, jobId) };
 }
 
-export function publishEvent(keys: QueueKeys, event: QueueEvent): Operation<void> {
-  return { reads: 0, run: async (tx) => tx.emit(keys, event) };
+export function publishEvent(keys: QueueKeys, event: QueueEvent): QueueOperation<void> {
+  return { expectedReads: 0, run: async (tx) => tx.emit(keys, event) };
 }

@@ -1,5 +1,5 @@
 import type { QueueKeys } from '../store/layout.ts';
-import type { Operation } from '../store/queue-transaction.ts';
+import type { QueueOperation } from '../store/queue-transaction.ts';
 import { moveToReady } from './enqueue.ts';
 import { JobTable } from './job-table.ts';
 import { schedulerOf } from './schedulers.ts';
@@ -8,7 +8,7 @@ import { schedulerOf } from './schedulers.ts';
 export type Suspect = { readonly id: string; readonly version: string; readonly deadline: number };
 
 /** A write that changes nothing. It shows that the store would also take the renewal of a claim. */
-export function proveWritable(keys: QueueKeys): Operation<void> {
+export function proveWritable(keys: QueueKeys): QueueOperation<void> {
   return { run: async (tx) => tx.put(keys.meta, JSON.stringify(await new JobTable(tx, keys).meta())) };
 }
 
@@ -17,7 +17,7 @@ export function takeStalled(
   keys: QueueKeys,
   { id, version }: Suspect,
   stallsMax: number,
-): Operation<boolean> {
+): QueueOperation<boolean> {
   return {
     prefetch: async (tx) => tx.get(keys.status(id)),
     run: async (tx) => {

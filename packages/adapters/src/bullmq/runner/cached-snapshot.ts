@@ -6,7 +6,7 @@ import type { Cached, Head, ReadCache } from './read-cache.ts';
 import { ReadChecks } from './read-checks.ts';
 import type { Snapshot } from './snapshots.ts';
 
-/** A head is read again when it has fewer keys than a batch may take. */
+/** A head, the cached first keys of an index, is read again when it has fewer keys than a batch may take. */
 const headKeysMin = 64;
 const headKeysMax = 192;
 
@@ -20,7 +20,7 @@ export type CachedSource = {
   readonly callOptions: CallOptions;
 };
 
-/** Reads from a lane's cache, and what that lacks at the latest revision. The reads are a snapshot only if `checks` hold. */
+/** Reads from a lane's cache, and reads uncached keys at the latest revision. Together they are a snapshot only if `checks` hold. */
 export class CachedSnapshot implements Snapshot {
   revision = 0;
   readonly checks = new ReadChecks();

@@ -8,7 +8,7 @@ import {
   transactionOperationsMax,
 } from '@quorate/client';
 
-/** A nested transaction may have as many operations as the lists around it leave of 128. So short lists nest deeply. */
+/** The lengths of a list of operations and of all lists that enclose it must add up to 128 at most. So short lists allow deep nesting. */
 const listMax = 16;
 
 /** Groups operations into nested transactions until one list takes them. */

@@ -1,6 +1,6 @@
 import {
   type CallOptions,
-  type Operation as StoreOperation,
+  type Operation,
   operation,
   type QuorateClient,
   QuorateError,
@@ -8,7 +8,7 @@ import {
 } from '@quorate/client';
 import { parseMeta, type QueueKeys } from '../store/layout.ts';
 import { commitMaxBytes } from '../store/limits.ts';
-import type { Operation } from '../store/queue-transaction.ts';
+import type { QueueOperation } from '../store/queue-transaction.ts';
 import { BeyondHead, CachedSnapshot } from './cached-snapshot.ts';
 import { commitIf } from './checked-commit.ts';
 import type { Contention } from './contention.ts';
@@ -39,12 +39,12 @@ export type LaneMemory = {
 export type Batch = LaneMemory & {
   readonly client: QuorateClient;
   readonly queue: QueueKeys;
-  readonly operations: readonly Operation<unknown>[];
+  readonly operations: readonly QueueOperation<unknown>[];
   readonly callOptions: CallOptions;
   readonly starvation: Starvation;
   readonly needsReceipt: boolean;
   readonly onlyDeletes: boolean;
-  /** Called before each commit, so that the caller knows the one whose outcome is unknown. */
+  /** Called before each commit is sent. If a commit's outcome is unknown, the caller needs that attempt's receipt. */
   onAttempt(attempt: Attempt): void;
 };
 
@@ -68,13 +68,16 @@ export async function commitBatch(batch: Batch): Promise<Attempt> {
   }
 }
 
-/** The cache may be outdated after such an end. */
+/** Drops the cache, because an attempt that did not commit at once may have read stale values. */
 function forget({ cache, contention }: LaneMemory, end: 'conflict' | 'unchecked'): void {
   cache.clear();
   contention.note(end);
 }
 
-/** Commits in one round trip if the cache has all reads. Resolves to null if nothing was committed, and so nothing was checked. */
+/**
+ * Runs the batch on the lane's cache, and commits it in one round trip. Resolves to null after a conflict, and also if the batch
+ * writes nothing: only a commit checks the cached reads, so without one the results could be stale.
+ */
 async function tryCached(batch: Batch): Promise<Attempt | null> {
   const { client, queue, callOptions } = batch;
   if (needsLargeCommit(batch)) return null;
@@ -140,9 +143,9 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
   }
 }
 
-/** A lane gives such an operation a batch of its own. */
+/** An operation with so many reads outweighs any batch, so it is the only one in its batch. */
 function needsLargeCommit({ operations }: Batch): boolean {
-  return (operations[0]?.reads ?? 0) > transactionOperationsMax;
+  return (operations[0]?.expectedReads ?? 0) > transactionOperationsMax;
 }
 
 async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean): Promise<Attempt> {
@@ -187,8 +190,8 @@ async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean)
 /**
  * Commits one operation that is beyond the limits of `transact`, with nested transactions.
  *
- * Such a commit takes no turns, so busy processes could make it fail for ever. Therefore it is sent from inside
- * `transact`. After a conflict, that transaction asks for a turn, in which the next run sends the commit.
+ * A large commit takes no turns itself, so busy processes could make it fail for ever. Therefore it is sent from inside
+ * `transact`. After a conflict, that outer transaction waits for a turn, and its next run sends the large commit again.
  */
 async function commitLarge(batch: Batch): Promise<Attempt> {
   const { queue } = batch;
@@ -198,7 +201,7 @@ async function commitLarge(batch: Batch): Promise<Attempt> {
     const committed = await transactInTurn(
       batch,
       async (tx) => {
-        // This fixes the transaction's snapshot before that of the commit.
+        // This read pins the outer transaction's snapshot, which must be older than the large commit's.
         await tx.get(queue.meta);
         const { attempt, isCommitted } = await tryLarge(batch);
         if (isCommitted) return attempt;
@@ -242,7 +245,7 @@ async function tryLarge(batch: Batch): Promise<{ attempt: Attempt | null; isComm
   return { attempt, isCommitted: committed !== null };
 }
 
-function toOperation({ key, value, ttlSeconds }: Write): StoreOperation {
+function toOperation({ key, value, ttlSeconds }: Write): Operation {
   if (value === null) return operation.delete(key);
   return operation.put(key, value, ttlSeconds === undefined ? {} : { ttlSeconds });
 }

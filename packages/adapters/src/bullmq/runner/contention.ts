@@ -1,9 +1,9 @@
 /** The cache is used after so many commits in a row that have met no other writer. */
 const calmCommitsMin = 8;
-/** Commits from the cache take no turns. So `transact` follows so many of them, and lets a waiting writer go first. */
+/** Commits from the cache take no turns. So after this many of them, one commit uses `transact`, which lets a waiting writer go first. */
 const cachedCommitsMax = 16;
 
-/** How an attempt to commit has ended. `unchecked` is any end that says nothing about other writers. */
+/** How an attempt to commit has ended. `calm` is a `transact` without a conflict. `unchecked` is any end that says nothing about other writers. */
 export type CommitEnd = 'cached' | 'calm' | 'conflict' | 'unchecked';
 
 /** Predicts from a lane's last commits whether the next one will meet another writer. */

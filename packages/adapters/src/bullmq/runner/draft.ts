@@ -6,7 +6,7 @@ import type { QueueTransaction } from '../store/queue-transaction.ts';
 import { isBefore, spanOf } from './key-span.ts';
 import type { Snapshot } from './snapshots.ts';
 
-/** One more job of an operation without a bound must fit into what is left beyond this. */
+/** A sweep or a retention takes another job only while the commit is below this size, so that this job still fits. */
 const stepMax = 96;
 /** An operation that has written less can still rewrite two statuses of the largest size. */
 const smallOperationBytes = 256 * 1024;
@@ -41,10 +41,10 @@ export type DraftOptions = {
   readonly isStarving: boolean;
 };
 
-/** The writes of one attempt to commit a batch. The latest can be taken back, so that an operation fails alone. */
+/** The writes of one attempt to commit a batch. Those of the latest operation can be rolled back, so that an operation fails alone. */
 export class Draft implements QueueTransaction {
   readonly now = Date.now();
-  /** The error of a read. It ends the attempt, whatever the operation has made of it. */
+  /** The error of a failed read. The attempt ends with that error, even if an operation has caught it. */
   failure: { readonly error: unknown } | null = null;
   readonly deletedPrefixes: string[] = [];
   readonly #options: DraftOptions;
@@ -207,7 +207,7 @@ export class Draft implements QueueTransaction {
   writes(): Write[] {
     const { receiptIn, onlyDeletes } = this.#options;
     const writes = [...this.#writes.values()];
-    // If there is no other put, no position that was handed out is in use.
+    // Without another put, no job uses a position that the counters have handed out, so the counters need no write.
     if (onlyDeletes) return writes.filter(({ key }) => !isCounters(key));
     for (const { queue } of this.#events.values()) writes.push(this.#eventsWrite(queue));
     if (receiptIn !== null && !this.isEmpty && !this.#events.has(receiptIn.root))

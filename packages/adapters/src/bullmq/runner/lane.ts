@@ -1,15 +1,14 @@
 import { setImmediate as immediate, setTimeout as sleep } from 'node:timers/promises';
 import { type QuorateClient, QuorateError } from '@quorate/client';
 import type { QueueKeys } from '../store/layout.ts';
-import type { Operation } from '../store/queue-transaction.ts';
+import { batchWeightMax, type QueueOperation, weightOf } from '../store/queue-transaction.ts';
 import { type Attempt, type Batch, commitBatch, type LaneMemory } from './commit.ts';
-import { isPassing, pauseAfter, type ProducerTimeouts, throughOutages, withinTime } from './outages.ts';
+import { isTransient, pauseAfter, type ProducerTimeouts, throughOutages, withinTime } from './outages.ts';
 import { hasCommitted } from './receipts.ts';
 import { type Conflicts, Starvation } from './starvation.ts';
 
-/** A batch takes no more operations than could fit, and leaves room for reads that they do not expect. */
+/** A batch takes no more operations than could fit into one transaction. */
 const batchOperationsMax = 63;
-const batchReadsMax = 100;
 const pendingMax = 250_000;
 
 export type LaneOptions = {
@@ -32,7 +31,7 @@ export type Call<Result> = {
 };
 
 type Pending = PromiseWithResolvers<unknown> & {
-  readonly operation: Operation<unknown>;
+  readonly operation: QueueOperation<unknown>;
   readonly number: number;
   readonly conflicts: Conflicts;
   withdrawal: Error | null;
@@ -55,7 +54,7 @@ export class Lane {
     this.#options = options;
   }
 
-  submit<Result>(operation: Operation<Result>): Call<Result> {
+  submit<Result>(operation: QueueOperation<Result>): Call<Result> {
     if (this.#pending.length - this.#head >= pendingMax) {
       const message = `${pendingMax} calls for the queue ${this.#options.queue.name} are waiting already`;
       throw new QuorateError('client-overloaded', message);
@@ -106,10 +105,11 @@ export class Lane {
     for (let call; (call = this.#pending[this.#head])?.withdrawal; this.#head += 1)
       call.reject(call.withdrawal);
     const calls: Pending[] = [];
-    let reads = 0;
+    let weight = 0;
     for (const call of this.#pending.slice(this.#head, this.#head + batchOperationsMax)) {
-      reads += call.operation.reads ?? 2;
-      const mustWait = reads > batchReadsMax || call.withdrawal !== null || call.isAlone || calls[0]?.isAlone;
+      weight += weightOf(call.operation);
+      const mustWait =
+        weight > batchWeightMax || call.withdrawal !== null || call.isAlone || calls[0]?.isAlone;
       if (calls.length > 0 && mustWait === true) break;
       calls.push(call);
     }
@@ -178,11 +178,11 @@ export class Lane {
       for (const call of calls) call.isAlone = true;
     } else if (code === 'database-full' && mayFreeSpace) {
       first.isAlone = first.onlyDeletes = true;
-    } else if (isWorker && isPassing(error) && !first.onlyDeletes) {
+    } else if (isWorker && isTransient(error) && !first.onlyDeletes) {
       await pauseAfter(error, signal);
     } else {
       if (isWorker && !sizeRefusals.has(code ?? '')) await pauseAfter(error, signal);
-      // Calls that have waited through this whole failure would each wait as long again.
+      // Also reject the calls that were waiting when the batch began. Otherwise each batch of them would wait for its own timeout.
       const isOutage = !mayHaveOneCause && code !== 'database-full';
       const end = isOutage ? submitted : (calls.at(-1) as Pending).number + 1;
       for (let call; (call = this.#pending[this.#head]) !== undefined && call.number < end; this.#head += 1)
@@ -196,7 +196,7 @@ const sizeRefusals: ReadonlySet<string> = new Set([
   'too-many-operations',
   'reads-too-much',
 ]);
-/** One operation can cause these for a whole batch, as when its parent is in a queue that the user may not write. */
+/** One operation can cause these refusals of a whole batch, as when a job's parent is in a queue that the user may not write. */
 const refusalsOfOne: ReadonlySet<string> = new Set([
   ...sizeRefusals,
   'permission-denied',

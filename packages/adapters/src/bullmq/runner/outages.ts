@@ -9,7 +9,7 @@ const fullPauseMs = 1_000;
 const rejectionPauseMs = 1_000;
 
 /** Besides outages, these errors end without anybody changing the program. */
-const passingCodes: ReadonlySet<QuorateErrorCode> = new Set([
+const transientCodes: ReadonlySet<QuorateErrorCode> = new Set([
   'unknown-outcome',
   'answer-lost',
   'session-expired',
@@ -26,11 +26,11 @@ const passingCodes: ReadonlySet<QuorateErrorCode> = new Set([
 ]);
 
 /** Whether a worker should wait until the cause of this error is over. */
-export function isPassing(error: unknown): error is QuorateError {
+export function isTransient(error: unknown): error is QuorateError {
   if (!(error instanceof QuorateError)) return false;
   // An embedded member that had to stop never returns.
   if (error.hasMemberStopped === true) return false;
-  return error.isOutage || error.outcome === 'unknown' || passingCodes.has(error.code);
+  return error.isOutage || error.outcome === 'unknown' || transientCodes.has(error.code);
 }
 
 /** Resolves after `ms`, or as soon as the signal is aborted. Fake timers of a test do not affect it. */
@@ -43,7 +43,7 @@ export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
 }
 
 export async function pauseAfter(error: unknown, signal?: AbortSignal): Promise<void> {
-  if (!isPassing(error)) return pause(rejectionPauseMs, signal);
+  if (!isTransient(error)) return pause(rejectionPauseMs, signal);
   return pause(error.code === 'database-full' ? fullPauseMs : retryPauseMs, signal);
 }
 
@@ -59,7 +59,7 @@ export async function throughOutages<Result>(
     } catch (error) {
       await pauseAfter(error, signal);
       signal.throwIfAborted();
-      if (!isPassing(error)) throw error;
+      if (!isTransient(error)) throw error;
     }
   }
 }

@@ -5,7 +5,7 @@ import { isBefore } from './key-span.ts';
 
 const entriesMax = 512;
 const cacheMaxBytes = 1024 * 1024;
-/** A read of a job also reads the next jobs of its index: at most so many, and about so many bytes. */
+/** A read of a job also reads ahead the next jobs of its index, up to these limits. */
 const aheadJobsMax = 32;
 const aheadMaxBytes = 256 * 1024;
 
@@ -59,7 +59,7 @@ export class ReadCache {
     if (this.#indexes.has(prefix)) this.#heads.set(prefix, head);
   }
 
-  /** For a key of a job near the head of an index, returns the like keys of the next jobs that are not cached. */
+  /** For a key of a job near the head of an index, returns the corresponding keys of the next jobs that are not cached. */
   following(key: string): string[] {
     const folder = [this.#queue.job(''), this.#queue.status('')].find((each) => key.startsWith(each));
     if (folder === undefined) return [];
@@ -75,7 +75,7 @@ export class ReadCache {
     return [];
   }
 
-  /** Follows a commit. `revision` is null for one by `transact`, which does not tell it. */
+  /** Applies a commit's writes to the cache. `revision` is null after `transact`, which does not return the revision. */
   apply(writes: readonly Write[], revision: number | null): void {
     const events = writes.find(({ key, value }) => value !== null && key.startsWith(this.#queue.events));
     if (events === undefined) return this.clear();
@@ -92,7 +92,7 @@ export class ReadCache {
   }
 
   /**
-   * These fail if a restore has undone a commit that the cache has followed. The checks of the reads would miss that,
+   * These comparisons fail if a restore has undone a commit that was applied to the cache. The checks of the reads would miss that,
    * because a restore brings deleted keys back with their old revisions.
    */
   conditions(): Comparison[] {

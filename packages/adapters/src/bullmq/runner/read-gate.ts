@@ -36,7 +36,7 @@ export class ReadGate {
       return result;
     } catch (error) {
       const isOutage = error instanceof QuorateError && error.isOutage && this.#successes === successes;
-      // Queries that have waited through this whole failure would each wait as long again.
+      // Also reject the queries that were waiting when this one began. Otherwise each of them would wait for its own timeout.
       if (isOutage && this.#inOutage === 'reject') while (this.#first < end) this.#take().reject(error);
       throw error;
     } finally {

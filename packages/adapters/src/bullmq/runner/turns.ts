@@ -17,8 +17,8 @@ type Source = {
 };
 
 /**
- * Like `transact`. Commits from another process's cache take no turns, and can spoil all turns of this one. So after each
- * lost round, this rewrites the `meta` of the queues in `lastWrites`, which makes the others drop their caches.
+ * Like `transact`. Commits from another process's cache take no turns, and can spoil every turn of this transaction. So after each
+ * lost round, this function rewrites the `meta` of the queues in `lastWrites`, which makes other processes drop their caches.
  */
 export async function transactInTurn<Result>(
   source: Source,
@@ -50,8 +50,8 @@ async function rewriteMeta(tx: Tx, queue: QueueKeys): Promise<void> {
 /**
  * Makes `tx` wait for a turn in the queues of a large commit that has conflicted. `revision` is that commit's snapshot.
  *
- * Every commit checks the `meta` of its queues, so a transaction that writes these keys holds up all others. It joins all
- * queues at once, so two such transactions cannot deadlock. Only a conflict earns a turn, so it also reads what the others have changed.
+ * Every commit checks the `meta` of its queues, so a transaction that writes these keys holds up all other commits. `tx` joins all
+ * queues at once, so two such transactions cannot deadlock. Only a conflict earns a turn, so `tx` also reads a key that another process has changed.
  */
 export async function askForTurn(
   tx: Tx,

@@ -3,6 +3,9 @@
 /** Stands for `Infinity`, which JSON would turn into `null`. */
 export const noLimit = Number.MAX_SAFE_INTEGER;
 
+/** BullMQ passes this token if the program has given none. A claim then takes no lock, and other calls check none. */
+export const noToken = '0';
+
 /** Node.js fires a longer timer at once. */
 const timerMaxMs = 2 ** 31 - 1;
 

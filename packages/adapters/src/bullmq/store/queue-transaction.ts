@@ -38,15 +38,27 @@ export type QueueTransaction = {
 export type NextRank = (name: string) => number;
 
 /** A change of queues, which is atomic. It may run several times, so it must have no other effect. */
-export type Operation<Result> = {
+export type QueueOperation<Result> = {
   run(tx: QueueTransaction): Promise<Result>;
   /** Reads what `run` will probably read. The operations of a batch do this at once, and then run one after the other. */
   prefetch?(tx: QueueTransaction, nextRank: NextRank): Promise<unknown>;
-  /** About how many keys the operation reads. Default 2. */
-  readonly reads?: number;
+  /** About how many keys the operation reads. Default 2. With more than one transaction can check, it gets a large commit. */
+  readonly expectedReads?: number;
+  /** How much of a batch the operation takes, of `batchWeightMax`. Default: `expectedReads`. */
+  readonly weight?: number;
   /** A full store refuses puts. An operation that frees space then commits without its events. */
   readonly freesSpace?: boolean;
 };
+
+/** The weights of a batch add up to this at most. A transaction checks 128 reads, so that leaves room for unexpected ones. */
+export const batchWeightMax = 100;
+
+/** The weight of an operation that goes on until its commit is full. Only operations without reads share its batch. */
+export const nearlyAlone = batchWeightMax;
+
+export function weightOf({ weight, expectedReads = 2 }: QueueOperation<unknown>): number {
+  return weight ?? expectedReads;
+}
 
 export async function getJson<Value>(tx: QueueTransaction, key: string): Promise<Value | null> {
   return fromJson(await tx.get(key));

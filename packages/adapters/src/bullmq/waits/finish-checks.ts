@@ -1,5 +1,5 @@
 import { QuorateError } from '@quorate/client';
-import { isPassing, pauseAfter } from '../runner/outages.ts';
+import { isTransient, pauseAfter } from '../runner/outages.ts';
 import type { QueueKeys, Status } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 
@@ -68,7 +68,7 @@ export class FinishChecks {
     this.#isReading = true;
     while (this.#waiting.size > 0) {
       const batch = [...this.#waiting.values().take(this.#isInOutage ? 1 : batchMax)];
-      const outage = (await Promise.all(batch.map(async (check) => this.#read(check)))).find(isPassing);
+      const outage = (await Promise.all(batch.map(async (check) => this.#read(check)))).find(isTransient);
       this.#isInOutage = outage !== undefined;
       this.dropClosed();
       if (outage !== undefined && this.#waiting.size > 0) await pauseAfter(outage);
@@ -83,7 +83,7 @@ export class FinishChecks {
         await this.#access.readInBackground(check.queue, async (reader) => reader.status(check.id)),
       );
     } catch (error) {
-      if (isPassing(error)) return error;
+      if (isTransient(error)) return error;
       check.reject(error);
     }
     this.#waiting.delete(check);

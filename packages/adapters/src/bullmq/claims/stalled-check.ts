@@ -1,8 +1,8 @@
 import { proveWritable, type Suspect, takeStalled } from '../operations/stalled.ts';
-import { isPassing, pause, pauseAfter } from '../runner/outages.ts';
+import { isTransient, pause, pauseAfter } from '../runner/outages.ts';
 import { nameIn, type Status } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
-import type { Operation } from '../store/queue-transaction.ts';
+import type { QueueOperation } from '../store/queue-transaction.ts';
 import type { Breathers } from './breathers.ts';
 
 /** After an outage, living workers get this long to reconnect and renew their claims. */
@@ -11,13 +11,16 @@ const graceMinMs = 1_000;
 const probeIntervalMs = 100;
 /** A request that takes longer counts as an outage, because renewals may have waited as long. */
 const answerMaxMs = 1_000;
-/** A probe counts for no more of the grace period, because the store may have answered only at its end. */
+/**
+ * One probe, which is a read that tests the store, adds at most this much to the grace period, because the store may have
+ * answered only at its end.
+ */
 const probeCreditMaxMs = 250;
 
 /** Neither function waits through an outage without a limit, because a look from before an outage must not count after it. */
 export type StalledCheckAccess = {
   read<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result>;
-  submit<Result>(operation: Operation<Result>): Promise<Result>;
+  submit<Result>(operation: QueueOperation<Result>): Promise<Result>;
   readonly breathers: Breathers;
 };
 
@@ -75,7 +78,7 @@ export class StalledCheck {
       } catch (error) {
         this.#outageMs = performance.now();
         await pauseAfter(error, signal);
-        if (!isPassing(error) && !signal.aborted) throw error;
+        if (!isTransient(error) && !signal.aborted) throw error;
       }
     }
     return [];
@@ -88,7 +91,7 @@ export class StalledCheck {
     );
     const mayFollowOutage = !this.#hasLooked;
     this.#hasLooked = true;
-    // A claim that runs out later than the grace period would have ended may do so only because the store was blocked.
+    // A claim that expires after the grace period's planned end may have expired only because the store was blocked.
     const latest = Date.now() + graceMaxMs;
     const isOverdue = ({ deadline }: Suspect): boolean => deadline < Math.min(Date.now(), latest);
     if (!suspects.some(isOverdue)) return [];

@@ -7,7 +7,7 @@ const breathersOf = new WeakMap<object, Breathers>();
 
 /**
  * Jobs that block the event loop back to back leave a check for stalled jobs no time to see the store answer quickly. Such a
- * check asks for a breather after each block, and the claims of the process then wait a moment. That also frees a store that the process hosts.
+ * check asks for a breather after each block: a pause of a second in the claims of the process. That also frees a store that the process hosts.
  */
 export class Breathers {
   /** The factories of one client share an instance. */

@@ -5,10 +5,10 @@ import type { Registration } from '@quorate/client';
 import type { KeysMap, WorkerOptions } from 'bullmq';
 import type { Queues, Role } from './queues.ts';
 import type { Call } from './runner/lane.ts';
-import { connectionClosed, isPassing, pause, throughOutages } from './runner/outages.ts';
+import { connectionClosed, isTransient, pause, throughOutages } from './runner/outages.ts';
 import { clientNameOf, type ClientRecord, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
-import type { Operation } from './store/queue-transaction.ts';
+import type { QueueOperation } from './store/queue-transaction.ts';
 
 /** How long a shutdown waits for a request that may only be slow. */
 export const shutdownWaitMs = 1_000;
@@ -20,7 +20,7 @@ export type QueueSettings = Partial<Omit<WorkerOptions, 'connection'>>;
 export type TrackedCall<Result> = Pick<Call<Result>, 'result'> & Partial<Pick<Call<Result>, 'withdraw'>>;
 
 /** The part of a backend that names its queue, sends its calls, and ends them. */
-export abstract class Connection extends EventEmitter {
+export abstract class BaseBackend extends EventEmitter {
   readonly minimumBlockTimeout = 0.001;
   readonly keys: KeysMap = {};
   readonly qualifiedName: string;
@@ -70,7 +70,7 @@ export abstract class Connection extends EventEmitter {
     const record: ClientRecord = { name, host: hostname(), pid: process.pid, since: Date.now() };
     const report = (error: unknown): null => {
       // The registration repairs itself after an outage, and only the list of clients depends on it.
-      const isExpected = isPassing(error) || (error as { code?: unknown }).code === 'lease-lost';
+      const isExpected = isTransient(error) || (error as { code?: unknown }).code === 'lease-lost';
       if (!isExpected && !this.ended.aborted) this.emit('error', error);
       return null;
     };
@@ -112,7 +112,7 @@ export abstract class Connection extends EventEmitter {
 
   /** Commits an operation in the lane of a queue, after all earlier ones. */
   protected async submit<Result>(
-    operation: Operation<Result>,
+    operation: QueueOperation<Result>,
     queue: QueueKeys = this.queue,
   ): Promise<Result> {
     return this.track(this.queues.submit(queue, this.role, operation));

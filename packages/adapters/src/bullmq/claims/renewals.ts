@@ -1,16 +1,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { noToken } from '../store/given.ts';
 import type { Conflicts } from '../runner/starvation.ts';
 import type { Renewal } from './renew-claims.ts';
 
-/** A program that fetches jobs by hand may never end some of them, so the oldest claims beyond its concurrency and these are forgotten. */
+/** A program that fetches jobs by hand may never end some of them, so a worker remembers only this many claims beyond its concurrency. */
 const spareClaimsMax = 10_000;
 /** A renewal that has waited through an outage is repeated, but a store that is always slow must not hold a worker for ever. */
 const lateRenewalsMax = 3;
-/** An end that has conflicted for so many times `lockDuration` may never commit, so its job is left to stall. */
+/**
+ * A job's end is the call that completes, fails or moves it. An end that has conflicted for this many times `lockDuration` may
+ * never commit, so its job is left to stall.
+ */
 const conflictingLocksMax = 10;
 /**
  * A renewal makes the worker's own commit for that job conflict, and a commit takes as long as three renewals. So if renewals are
- * slow, as in a process that computes, a claim lasts for this many of them. Several commits then fit between two renewals.
+ * slow, as in a process that computes, a claim lasts this many times as long as a renewal takes. Several commits then fit between two renewals.
  */
 const renewalsPerClaim = 24;
 const slowRenewalMs = 250;
@@ -104,7 +108,7 @@ export class Renewals {
     this.#claims.set(id, { id, token, number: ++this.#claimCount, sinceMs, durationMs, end: null });
     if (this.#claims.size > spareClaimsMax + (this.#settings.concurrency ?? 1))
       this.#claims.delete(this.#claims.keys().next().value as string);
-    // Short jobs need no renewal that would show that the process is quick again.
+    // Short jobs are never renewed, so only a quick claim can show that the process is quick again.
     if (performance.now() - sinceMs < slowRenewalMs) this.#latenciesMs[1] = 0;
     if (!this.#isWatching && !this.#settings.skipLockRenewal) void this.#watch();
     if (!mayWait || !isLate(sinceMs, durationMs)) return true;
@@ -161,8 +165,7 @@ export class Renewals {
     result: Promise<Result>,
     conflicts: Readonly<Conflicts>,
   ): Promise<Result> {
-    // BullMQ's token 0 stands for any claim.
-    const claim = this.#noteStarted(id, token === '0' ? this.#claims.get(id)?.token : token);
+    const claim = this.#noteStarted(id, token === noToken ? this.#claims.get(id)?.token : token);
     if (claim === undefined) return result;
     claim.end = conflicts;
     let hasEnded = false;
@@ -194,7 +197,7 @@ export class Renewals {
     this.#isWatching = true;
     while (this.#claims.size > 0 && !this.#closed.aborted) {
       await sleep(Math.min(Math.max(this.lockDuration / 8, 100), 5_000), undefined, { ref: false });
-      // Between two claims of one series, no timer fires.
+      // BullMQ makes its claims back to back, so no timer fires between them.
       if (this.#holdUps.size === 0) this.noteAllStarted();
       await this.#renewDue();
     }
@@ -225,7 +228,7 @@ export class Renewals {
         : end.lostMs < conflictingLocksMax * lockDuration,
     );
     const late = wanted.filter((claim) => this.#isLate(claim));
-    // Stretched claims are renewed together, which spoils only one commit.
+    // Claims that were lengthened for a slow worker are renewed together, so that only one of its commits conflicts.
     const due = late.length > 0 && claimMs > lockDuration ? wanted : late;
     return due.map(({ id, token }) => ({ id, token, keepsLater: true }));
   }

@@ -1,6 +1,6 @@
 import { type KeyValue, operation, QuorateError } from '@quorate/client';
 import { nested } from '../runner/checked-commit.ts';
-import { isPassing, pause, pauseAfter } from '../runner/outages.ts';
+import { isTransient, pause, pauseAfter } from '../runner/outages.ts';
 import { eventCountIn, parseEvents } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 
@@ -108,7 +108,7 @@ export class EventStream {
         const isTooLarge =
           error instanceof QuorateError && ['answer-too-large', 'response-too-large'].includes(error.code);
         if (isTooLarge && limit > 1) limit = Math.ceil(limit / 2);
-        else if (isPassing(error)) await pauseAfter(error, signal);
+        else if (isTransient(error)) await pauseAfter(error, signal);
         else throw error;
       }
     }
