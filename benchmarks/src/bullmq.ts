@@ -1,5 +1,5 @@
 import { describeMachine } from '@quorate/bench';
-import { backlogStates, MeasuredQueue } from './bullmq/measured-queue.ts';
+import { backlogStates, emptyWork, MeasuredQueue } from './bullmq/measured-queue.ts';
 import { clusterSettings, parseQueueOptions, type QueueOptions, queueUsage } from './bullmq/queue-options.ts';
 import { type QueueRow, queueRows } from './bullmq/queue-rows.ts';
 import { thisCheckout } from './comparison/built-quorate.ts';
@@ -62,7 +62,7 @@ async function measureTable(run: Run, options: QueueOptions, plan: TablePlan): P
   for (const row of plan.rows) {
     const { name, title } = row;
     const measure = async (queue: MeasuredQueue): Promise<Values> => {
-      if (plan.fill === undefined) await queue.renew();
+      if (plan.fill === undefined) await queue.renew(row.work ?? emptyWork);
       return row.measure(queue, options.jobs ?? row.jobs);
     };
     const rounds: Values[][] = [];

@@ -8,7 +8,7 @@ import { describeMachine } from '@quorate/bench';
 import { thisCheckout } from './comparison/built-quorate.ts';
 import { callNames, measureBusyService } from './embedded/busy-service.ts';
 import { startEmbedded } from './embedded/embedded-cluster.ts';
-import { createStore, filledStores } from './embedded/filled-stores.ts';
+import { createStore, type FilledStore, filledStores, storeAfterJobs } from './embedded/filled-stores.ts';
 import { startShared } from './embedded/shared-store.ts';
 import { workloads } from './embedded/workloads.ts';
 import { choice, integer, readFlags, UsageError } from './options.ts';
@@ -19,6 +19,7 @@ const usage = `Usage: npm run bench:shared -- [options]
 
 Measures shared stores:
   takeover  the pause when the host ends, for three stores; filling them takes about two minutes
+  jobs      the same pause after 500,000 jobs of BullMQ, which take several minutes
   busy      the latencies in a service whose event loops have other work, with and without \`thread: true\`
   rates     the rates of a process that is not the host, beside those of an unshared member
 
@@ -65,9 +66,13 @@ async function compareRates(directory: string, { rounds, roundMs }: Plan): Promi
 }
 
 /** Each takeover has new processes. A process that has run a member before would start the next one faster. */
-async function measureTakeovers(directory: string, { rounds, roundMs }: Plan): Promise<string> {
+async function measureTakeovers(
+  stores: readonly FilledStore[],
+  directory: string,
+  { rounds, roundMs }: Plan,
+): Promise<string> {
   const rows: string[][] = [];
-  for (const store of filledStores) {
+  for (const store of stores) {
     const dataDir = await mkdtemp(join(directory, 'takeover-'));
     await createStore(store, dataDir);
     for (const [name, signal] of ends) {
@@ -104,8 +109,13 @@ async function measureBusyServices(directory: string, { rounds, roundMs }: Plan)
   );
 }
 
-const parts = { takeover: measureTakeovers, busy: measureBusyServices, rates: compareRates };
-const partNames = ['takeover', 'busy', 'rates'] as const;
+const parts = {
+  takeover: measureTakeovers.bind(null, filledStores),
+  jobs: measureTakeovers.bind(null, [storeAfterJobs]),
+  busy: measureBusyServices,
+  rates: compareRates,
+};
+const partNames = ['takeover', 'jobs', 'busy', 'rates'] as const;
 
 async function main(): Promise<void> {
   const flags = readFlags(process.argv.slice(2), {

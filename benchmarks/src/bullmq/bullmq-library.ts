@@ -1,7 +1,7 @@
 // The part of BullMQ that the benchmark uses.
 
 export type Job = { readonly id: string };
-export type JobOptions = { readonly removeOnComplete?: boolean; readonly delay?: number };
+export type JobOptions = { readonly removeOnComplete?: boolean | number; readonly delay?: number };
 
 type Connected = {
   on(event: 'error', listener: (error: Error) => void): void;

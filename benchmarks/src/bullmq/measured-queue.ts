@@ -16,6 +16,10 @@ const backlogOptions = {
   completed: {},
 };
 
+/** How long each job waits, and how many completed jobs the queue keeps. */
+export type Work = { readonly jobMs: number; readonly kept: number };
+export const emptyWork: Work = { jobMs: 0, kept: 0 };
+
 /** A queue in a new cluster, with a producer and workers. It checks that each job runs once. */
 export class MeasuredQueue {
   readonly name: string;
@@ -27,6 +31,9 @@ export class MeasuredQueue {
   readonly #backlog = { waiting: 0, delayed: 0, completed: 0 };
   #queueName = 'queue-0';
   #renewals = 0;
+  #work = emptyWork;
+  /** The jobs of this queue that have started. */
+  #started = 0;
 
   private constructor(name: string, members: Members, [producer, ...workers]: readonly QueueProcess[]) {
     assert(producer !== undefined);
@@ -53,7 +60,9 @@ export class MeasuredQueue {
   }
 
   /** Changes to a new queue, so that what earlier turns have deleted does not slow the next. There must be no backlog. */
-  async renew(): Promise<void> {
+  async renew(work: Work): Promise<void> {
+    this.#work = work;
+    this.#started = 0;
     await this.#producer.call('closeQueue');
     this.#renewals += 1;
     this.#queueName = `queue-${this.#renewals}`;
@@ -61,7 +70,7 @@ export class MeasuredQueue {
   }
 
   async add(count: number): Promise<{ beganMs: number; endedMs: number }> {
-    const { ids, ...times } = await this.#producer.call('add', count);
+    const { ids, ...times } = await this.#producer.call('add', count, this.#work.kept);
     for (const id of ids) this.#waiting.add(id);
     return times;
   }
@@ -90,7 +99,9 @@ export class MeasuredQueue {
 
   /** Connects the workers, and then lets them run together. Resolves to the time at which the first began. */
   async start(workers: readonly QueueProcess[], concurrency: number): Promise<number> {
-    await Promise.all(workers.map((each) => each.call('openWorker', this.#queueName, concurrency)));
+    await Promise.all(
+      workers.map((each) => each.call('openWorker', this.#queueName, concurrency, this.#work.jobMs)),
+    );
     return Math.min(...(await Promise.all(workers.map((each) => each.call('runWorker')))));
   }
 
@@ -120,9 +131,12 @@ export class MeasuredQueue {
   async stop(workers: readonly QueueProcess[]): Promise<void> {
     await Promise.all(workers.map((each) => each.call('closeWorker')));
     for (const worker of workers) await this.#takeStarts(worker);
-    const expected: Record<string, number> = { ...this.#backlog, waiting: this.#waiting.size };
+    const completed = this.#backlog.completed + Math.min(this.#started, this.#work.kept);
+    const expected: Record<string, number> = { ...this.#backlog, completed, waiting: this.#waiting.size };
     for (const [state, count] of Object.entries(await this.#producer.call('count'))) {
       const wanted = expected[state] ?? 0;
+      // On PostgreSQL, jobs that complete at the same time leave a few more than `kept`.
+      if (state === 'completed' && count > wanted && count <= wanted + this.#work.kept / 10) continue;
       assert.equal(count, wanted, `${this.name} has ${count} ${state} jobs instead of ${wanted}`);
     }
   }
@@ -130,6 +144,7 @@ export class MeasuredQueue {
   async #takeStarts(worker: QueueProcess): Promise<number[]> {
     return (await worker.call('takeStarts')).map(({ id, atMs }) => {
       assert(this.#waiting.delete(id), `job ${id} on ${this.name} ran twice, or before its time`);
+      this.#started += 1;
       return atMs;
     });
   }

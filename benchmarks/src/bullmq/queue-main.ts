@@ -1,5 +1,6 @@
 // A process that uses BullMQ on one system, as a producer or as a worker. It ends with its parent.
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type * as Backend from '@quorate/adapters/bullmq';
 import type * as Client from '@quorate/client';
 import { loadLibrary } from '../peers/clients/libraries.ts';
@@ -41,7 +42,7 @@ const orders = {
       const { quorateBackend }: typeof Backend = await import(built('bullmq.js'));
       client = new QuorateClient({ endpoints: [...target.endpoints], timeoutMs });
       await client.get('ready');
-      connection = {};
+      connection = { path: 'no-redis' };
       bullmq.setDefaultBackendFactory(quorateBackend({ client, timeoutMs }));
     }
   },
@@ -52,13 +53,13 @@ const orders = {
     await queue.waitUntilReady();
   },
 
-  /** Adds jobs one by one, with 100 in flight. */
-  async add(count: number): Promise<{ ids: string[]; beganMs: number; endedMs: number }> {
+  /** Adds jobs one by one, with 100 in flight. The queue keeps the last `kept` completed jobs. */
+  async add(count: number, kept: number): Promise<{ ids: string[]; beganMs: number; endedMs: number }> {
     const ids: string[] = [];
     const beganMs = nowMs();
     let begun = 0;
     const addInTurn = async (): Promise<void> => {
-      while (begun++ < count) ids.push((await queue.add('job', data, { removeOnComplete: true })).id);
+      while (begun++ < count) ids.push((await queue.add('job', data, { removeOnComplete: kept || true })).id);
     };
     await Promise.all(Array.from({ length: Math.min(count, 100) }, addInTurn));
     return { ids, beganMs, endedMs: nowMs() };
@@ -73,8 +74,11 @@ const orders = {
   count: (): Promise<Record<string, number>> => queue.getJobCounts(),
   closeQueue: (): Promise<void> => queue.close(),
 
-  async openWorker(name: string, concurrency: number): Promise<void> {
-    const note = async ({ id }: BullMq.Job): Promise<void> => void starts.push({ id, atMs: nowMs() });
+  async openWorker(name: string, concurrency: number, jobMs: number): Promise<void> {
+    const note = async ({ id }: BullMq.Job): Promise<void> => {
+      starts.push({ id, atMs: nowMs() });
+      if (jobMs > 0) await sleep(jobMs);
+    };
     worker = new bullmq.Worker(name, note, { connection, concurrency, autorun: false });
     worker.on('error', crash);
     await worker.waitUntilReady();

@@ -9,7 +9,7 @@ test('by default one member runs the comparison beside both peers, and three lea
   const { members, peers, only } = parseQueueOptions([]);
   assert.deepEqual(
     [members, peers, only],
-    [1, ['valkey', 'postgres'], ['1x1', '4x1', '2x25', '4x10', 'adds']],
+    [1, ['valkey', 'postgres'], ['1x1', '4x1', '2x25', '4x10', '2x25-20ms', '4x10-20ms', 'adds']],
   );
   assert.deepEqual(parse('--members 3').peers, ['postgres']);
   assert.deepEqual(parse('--peers none').peers, []);

@@ -24,7 +24,7 @@ PostgreSQL come from the PATH, and npm installs BullMQ at the first run.
   --members N    1 or 3 (default 1); Valkey runs only with 1, because BullMQ does not wait for its replicas
   --peers NAMES  some of ${peerNames.join(',')}, or none (default all that can run)
   --only NAMES   rows, separated by commas (default ${defaultRows.join(',')}); the others run on Quorate alone
-  --jobs N       jobs in a turn (default 2000 with a concurrency of 1, otherwise 10000)
+  --jobs N       jobs in a turn (default 2000 with a concurrency of 1, 4000 for jobs of 20 ms, otherwise 10000)
   --rounds N     rounds that count, after one that warms up (default 3)
   --backlog N    jobs in each backlog of the row backlog (default 1000000)
   --json         print one JSON document instead of Markdown tables

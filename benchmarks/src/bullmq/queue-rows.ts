@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { median } from '../comparison/figures.ts';
 import type { Values } from '../peers/peer-rows.ts';
-import type { MeasuredQueue } from './measured-queue.ts';
+import type { MeasuredQueue, Work } from './measured-queue.ts';
 
 export type QueueRow = {
   readonly name: string;
@@ -11,6 +11,8 @@ export type QueueRow = {
   readonly workers: number;
   /** The jobs of a turn, without `--jobs`. */
   readonly jobs: number;
+  /** Default: jobs do nothing, and are removed. */
+  readonly work?: Work;
   measure(queue: MeasuredQueue, jobs: number): Promise<Values>;
 };
 
@@ -48,11 +50,31 @@ function workersRow(count: number, concurrency: number, jobs: number): QueueRow 
   };
 }
 
+/** Jobs that wait for another service, in a queue that keeps a history. */
+function slowJobsRow(count: number, concurrency: number, jobs: number): QueueRow {
+  const work = { jobMs: 20, kept: 1000 };
+  return {
+    name: `${count}x${concurrency}-20ms`,
+    title: `${count} x ${concurrency}, jobs of ${work.jobMs} ms, ${work.kept} kept`,
+    table: 'peers',
+    workers: count,
+    jobs,
+    work,
+    measure: async (queue, jobs) => {
+      const { workers, perSecond } = await runJobs(queue, jobs, count, concurrency);
+      await queue.stop(workers);
+      return { 'jobs/s': perSecond };
+    },
+  };
+}
+
 export const queueRows: readonly QueueRow[] = [
   workersRow(1, 1, 2000),
   workersRow(4, 1, 2000),
   workersRow(2, 25, 10_000),
   workersRow(4, 10, 10_000),
+  slowJobsRow(2, 25, 4000),
+  slowJobsRow(4, 10, 4000),
   {
     name: 'adds',
     title: 'adds, 100 in flight',

@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Queue, Worker } from 'bullmq';
 import { openMember, type QuorateClient } from 'quorate';
+import { quorateBackend } from 'quorate/bullmq';
 
 export type FilledStore = { readonly name: string; readonly fill: (client: QuorateClient) => Promise<void> };
 
@@ -17,6 +19,12 @@ export const filledStores: readonly FilledStore[] = [
   { name: 'a million keys', fill: (client) => repeat(1_000_000, () => putOrder(client)) },
 ];
 
+/** Filling this store takes several minutes, so it is a part of its own. */
+export const storeAfterJobs: FilledStore = {
+  name: 'after 500,000 jobs',
+  fill: (client) => runJobs(client, 500_000),
+};
+
 /** Creates a store in `dataDir`, and closes it. */
 export async function createStore({ fill }: FilledStore, dataDir: string): Promise<void> {
   await using member = await openMember({ dataDir, shared: true });
@@ -30,6 +38,26 @@ async function serveRequest(client: QuorateClient, number: number): Promise<void
   if (number % 10 === 0)
     await client.put(`sessions/${number % 50_000}`, value, { ttlSeconds: 86_400, ...patient });
   if (number % 30 === 0) await putOrder(client);
+}
+
+/** Adds, runs and removes jobs of BullMQ, which leaves only their history. */
+async function runJobs(client: QuorateClient, count: number): Promise<void> {
+  const backend = quorateBackend({ client, ...patient });
+  // The backend ignores this option. An empty one would mean Redis' default port.
+  const connection = { path: 'no-redis' };
+  const queue = new Queue('mail', { connection }, backend);
+  const worker = new Worker('mail', async () => undefined, { connection, concurrency: 100 }, backend);
+  const jobs = Array.from({ length: 1_000 }, () => ({
+    name: 'job',
+    data: { value },
+    opts: { removeOnComplete: true },
+  }));
+  for (let added = 0; added < count; added += jobs.length) {
+    await queue.addBulk(jobs);
+    while ((await queue.getWaitingCount()) > jobs.length) await sleep(50);
+  }
+  while ((await queue.getJobCountByTypes('waiting', 'active')) > 0) await sleep(50);
+  await Promise.all([worker.close(), queue.close()]);
 }
 
 function putOrder(client: QuorateClient): Promise<unknown> {
