@@ -1,4 +1,4 @@
-# Keeps the pods, with their variables and volumes, but runs no member in them: see docs/operating/older-releases.md.
+# Keeps the pods, with their variables and volumes, but runs no member in them: see docs/archive/older-releases.md.
 spec:
   template:
     spec:

@@ -82,7 +82,6 @@ const sections: readonly Section[] = [
       'docs/operating/practice.md',
       'docs/operating/undo.md',
       'docs/operating/upgrades.md',
-      'docs/operating/older-releases.md',
       'docs/operating/kubernetes-datastore.md',
     ],
   },
@@ -172,6 +171,11 @@ const sections: readonly Section[] = [
       'docs/decisions/README.md',
     ],
   },
+  {
+    text: 'Archive',
+    collapsed: true,
+    pages: ['docs/archive/older-releases.md', 'docs/archive/changelog.md'],
+  },
 ];
 
 const folders = [
@@ -181,6 +185,7 @@ const folders = [
   'docs/operating',
   'docs/reference',
   'docs/internals',
+  'docs/archive',
 ];
 
 export function sidebar(): DefaultTheme.SidebarItem[] {

@@ -279,7 +279,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
   test('is restored by the guide for older images', async () => {
     await writer.stop();
     const bucket = await writeSmallBackup(plane.directory);
-    const guide = new Guide('docs/operating/older-releases.md');
+    const guide = new Guide('docs/archive/older-releases.md');
     const [idle, restore, start] = guide.blocks('kubectl patch', 'kubectl exec', 'rollout undo');
     await guide.succeeds(setUp + idle);
     await eventually('the pods are idle', () =>

@@ -94,7 +94,8 @@ export const extraTopics: readonly ExtraTopic[] = [
     sources: [
       'deploy/{helm,kubernetes,monitoring}/**',
       'packages/server/src/lifecycle/{discovery,joining}/**',
-      'docs/operating/{older-releases,recover-in-pods,upgrades}.md',
+      'docs/archive/older-releases.md',
+      'docs/operating/{recover-in-pods,upgrades}.md',
       'docs/guides/embedded-deployment.md',
       'tests/deploy/harness/**',
     ],

@@ -7,7 +7,7 @@ import { withDeepJson } from '../with-json.ts';
 
 /**
  * The cluster version, and the versions that the members support. The cluster version is a number that decides which
- * features the cluster uses. docs/operating/upgrades.md lists the versions with their releases.
+ * features the cluster uses. docs/operating/upgrades.md says what it means for an upgrade.
  */
 export type ClusterVersion = {
   readonly version: number;

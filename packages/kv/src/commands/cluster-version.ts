@@ -18,8 +18,9 @@ import { thisMember } from './this-member.ts';
 type CommandBody = NonNullable<Command['body']>;
 
 /**
- * The cluster version says which commands the log may have. docs/operating/upgrades.md lists the versions with their releases. This
- * is the highest one that this release understands.
+ * The cluster version says which commands the log may have. docs/operating/upgrades.md and
+ * docs/archive/older-releases.md list the versions with their releases. This is the highest one that this release
+ * understands.
  */
 export const clusterVersionMax = 6;
 
