@@ -1,4 +1,5 @@
-# Keeps the pods, with their variables and volumes, but runs no member in them: see docs/archive/older-releases.md.
+# Keeps the pods, with their variables and volumes, but runs no member in them.
+# Only a restore with an image of release 0.5.0 or earlier needs this. docs/operating/upgrades.md names the archive that has the steps.
 spec:
   template:
     spec:
