@@ -7,7 +7,7 @@ import { checkReleaseNumber, readHistory } from './release-number.ts';
 /** Brings all packages into the state in which they are published. Running it again changes nothing. */
 
 const root = join(import.meta.dirname, '..');
-const usage = 'Usage: npm run release:prepare -- VERSION, such as 0.2.0';
+const usage = 'Usage: npm run release:prepare -- VERSION, such as 1.3.0';
 
 type RootManifest = Manifest & { readonly workspaces: readonly string[] };
 
