@@ -48,14 +48,11 @@ export async function readSummary(
   callOptions: CallOptions,
 ): Promise<QueueSummary> {
   const keys = new QueueKeys(queue.qualifiedName);
-  const firstOf = (prefix: string) => operation.range({ prefix }, { limit: 1, keysOnly: true });
+  const prefixes = [keys.clients, ...states.map((state) => keys.index(state))];
+  const heads = prefixes.map((prefix) => operation.range({ prefix }, { limit: 1, keysOnly: true }));
   const { revision, results } = await store
     .transaction()
-    .then(
-      operation.get(keys.meta),
-      firstOf(keys.clients),
-      ...states.map((state) => firstOf(keys.index(state))),
-    )
+    .then(operation.get(keys.meta), ...heads)
     .commit(callOptions);
   const [stored, clients, ...indexes] = results as readonly RangePage[];
   const indexOf = (state: State): RangePage | undefined => indexes[states.indexOf(state)];
