@@ -27,16 +27,19 @@ const hourMs = 3_600_000;
 const timeoutMs = 300_000;
 
 const page = 'docs/guides/move-from-redis.md';
-const [search, replaceRepeats, stores, copy, copyLogins, obliterate, drain, abandon] = new Guide(page).blocks(
-  'grep -rniE',
-  'removeRepeatableByKey',
-  'skipMetasUpdate',
-  'await copyQueues',
-  'QuorateSessionStore',
-  'obliterate',
-  'oldWorker',
-  'abandonCopy',
-);
+const [search, replaceRepeats, list, stores, copy, copyLogins, obliterate, drain, drainBack, abandon] =
+  new Guide(page).blocks(
+    'grep -rniE',
+    'removeRepeatableByKey',
+    '--scan',
+    'skipMetasUpdate',
+    'getWorkersCount',
+    'QuorateSessionStore',
+    'obliterate',
+    'oldWorker',
+    'drainingWorker',
+    'abandonCopy',
+  );
 
 /** A Redis of its own, a shared directory, and a project in which the guide's scripts find the packages. */
 async function openService() {
@@ -115,6 +118,24 @@ test('a service on BullMQ 5 moves its queues', { skip }, async (t) => {
     );
   });
 
+  await t.test('the list names each queue', async () => {
+    const command = list.replace('-u "$REDIS_URL"', `-s '${connection.path}'`);
+    const names = await new Guide(page).succeeds(
+      command.replace('redis-cli', (program ?? '').replace(/server$/, 'cli')),
+    );
+    assert.deepEqual(names.trim().split('\n').sort(), ['bull:mail:meta', 'bull:reports:meta']);
+  });
+
+  await t.test('the script refuses to copy beside an idle worker', async () => {
+    await oldMail.pause();
+    const worker = closing(new bullmq5.Worker('mail', async () => 'done', { connection }));
+    await worker.waitUntilReady();
+    await assert.rejects(run(copy), /Stop the workers of mail/);
+    await worker.close();
+    await eventually('the worker is gone', async () => assert.equal(await oldMail.getWorkersCount(), 0));
+    await oldMail.resume();
+  });
+
   await t.test('a user who may not write copies the jobs and the scheduler', async () => {
     await redis.acl(
       'SETUSER',
@@ -128,7 +149,10 @@ test('a service on BullMQ 5 moves its queues', { skip }, async (t) => {
       '+evalsha',
       '+info',
     );
-    const reader = stores.replace('REDIS_URL)', "REDIS_URL, { username: 'reader', password: 'secret' })");
+    const reader = stores.replace(
+      'Redis(REDIS_URL)',
+      "Redis(REDIS_URL, { username: 'reader', password: 'secret' })",
+    );
     const report = await run(`${reader}${copy.replace(/^.*stores\.mjs.*$/m, '')}`);
     assert.equal(report.match(/wasCopiedBefore: false/g)?.length, 2);
     assert.deepEqual((await mail.getJob(welcome.id ?? ''))?.data, { to: 'ada' });
@@ -148,14 +172,42 @@ test('a service on BullMQ 5 moves its queues', { skip }, async (t) => {
 
   await t.test('the check fails if a producer still adds to Redis', async () => {
     await oldMail.add('forgotten', {});
-    await assert.rejects(run(copy), /changed/);
+    await assert.rejects(run(copy), /stop every process that still uses Redis/);
+    await assert.rejects(run(obliterate), /has changed on Redis/);
   });
 
-  await t.test('obliterating empties Redis, and leaves the jobs on Quorate', async () => {
-    await run(obliterate);
+  await t.test('obliterating without its check empties Redis, and leaves the jobs on Quorate', async () => {
+    await run(obliterate.replace(/^const \{ queues \}.*\n.*\n/m, ''));
     assert.deepEqual(await redis.keys('bull:*'), []);
     assert.equal(await mail.getJobState(welcome.id ?? ''), 'completed');
   });
+});
+
+test('a scheduler with `every` keeps the rhythm of a repeat job by `startDate`', { skip }, async () => {
+  await using service = await openService();
+  const queue = service.closing(new bullmq5.Queue('mail', { connection: service.connection }));
+  await queue.add('tick', {}, { repeat: { every: 1_000 * hourMs } });
+  const [{ key, next }] = await queue.getRepeatableJobs();
+  await queue.removeRepeatableByKey(key);
+  await queue.upsertJobScheduler('tick', { every: 1_000 * hourMs, startDate: next });
+  assert.equal((await queue.getJobScheduler('tick')).next, next);
+  assert.deepEqual(await queue.getJobCounts('waiting', 'delayed'), { waiting: 0, paused: 0, delayed: 1 });
+});
+
+test('Redis is emptied only after a complete copy, also if one of its queues is unused', {
+  skip,
+}, async () => {
+  await using service = await openService();
+  const { connection, redis, client, run, closing } = service;
+  const mail = closing(new Queue('mail', { connection }, createRedisBackend));
+  await mail.add('old', {});
+  const abort = new AbortController();
+  const onProgress = ({ step }: { step: string }) => void (step === 'copy' && abort.abort());
+  await assert.rejects(copyQueues({ from: [mail], client, onProgress, signal: abort.signal }));
+  await assert.rejects(run(obliterate), /The copy was not complete/);
+  assert.equal(await mail.getWaitingCount(), 1);
+  await run(obliterate);
+  assert.deepEqual(await redis.keys('bull:*'), []);
 });
 
 test('logins are copied, also one whose stored date has passed', { skip }, async () => {
@@ -165,7 +217,7 @@ test('logins are copied, also one whose stored date has passed', { skip }, async
   await redis.set('sess:touched', loginOf('grace', new Date(Date.now() - hourMs)), 'PX', hourMs);
   await redis.set('sess:browser', loginOf('edsger', null), 'PX', hourMs);
   await redis.set('sess:over', loginOf('alan', new Date(Date.now() - hourMs)));
-  await run(copyLogins);
+  assert.match(await run(copyLogins), /3.* logins are in Quorate/);
   const store = new QuorateSessionStore({ client });
   const logins = Object.entries((await promisify(store.all.bind(store))()) ?? {});
   assert.deepEqual(
@@ -219,6 +271,27 @@ test('without a stop, both workers run their jobs, and ids begin again', { skip 
     await Promise.all([oldWorker.close(), worker.close()]);
     await Promise.all([connection.quit(), close()]);`);
   assert.equal(output, 'old 1,new 1\n');
+});
+
+test('on the way back, a worker drains Quorate, and ids go on in Redis', { skip }, async () => {
+  await using service = await openService();
+  const { connection, redis, backend, run, closing } = service;
+  await closing(new Queue('mail', { connection }, backend)).add('left', {});
+  await redis.set('bull:mail:id', 1_000);
+  const next = await closing(new Queue('mail', { connection }, createRedisBackend)).add('next', {});
+  assert.equal(next.id, '1001');
+  const output = await run(`
+    import { once } from 'node:events';
+    import { Worker } from 'bullmq';
+    import { quorateBackend } from 'quorate/bullmq';
+    import { client, close } from './stores.mjs';
+    const sendMail = async () => 'sent';
+    ${drainBack.replace('connection: {}', `connection: ${JSON.stringify(connection)}`)}
+    const [job] = await once(drainingWorker, 'completed');
+    console.log(job.name);
+    await drainingWorker.close();
+    await close();`);
+  assert.equal(output, 'left\n');
 });
 
 test('the check of the BullMQ guide prints a path for each copy of bullmq', async () => {

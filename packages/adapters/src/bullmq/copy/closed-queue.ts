@@ -59,7 +59,7 @@ export async function findObstacle(
     return `Quorate has it in layout ${meta.layout}: upgrade Quorate`;
   const ifTrial = 'If the jobs in Quorate are only a trial, obliterate their queues there';
   if ((meta?.copied?.jobs ?? 0) > 0)
-    return `it has been copied before, and has changed on Redis since. A second copy could run jobs twice, so add any newer jobs to Quorate yourself. ${ifTrial}`;
+    return `it has been copied before, and has changed on Redis since: stop every process that still uses Redis. A second copy could run jobs twice, so add the new jobs to Quorate yourself, and remove those that have run on Redis. ${ifTrial}`;
   const options = { revision, ...callOptions };
   for await (const entry of client.range({ prefix: keys.job('') }, options))
     if ((JSON.parse(entry.text()) as JobRecord).initial.schedulerId === undefined)
