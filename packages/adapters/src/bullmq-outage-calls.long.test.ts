@@ -128,4 +128,21 @@ describe('waitUntilFinished', () => {
       );
     });
   });
+
+  it('does so too if the program formats stacks as something other than text', async (context) => {
+    const original = Object.getOwnPropertyDescriptor(Error, 'prepareStackTrace') ?? { value: undefined };
+    context.after(() => Object.defineProperty(Error, 'prepareStackTrace', original));
+    await withTestCluster({}, async (cluster) => {
+      const { program, done, wait } = await start(cluster);
+      await program.process.client.close();
+      const late = program.events('q');
+      Error.prepareStackTrace = (_, sites) => ({ sites });
+      await assert.rejects(
+        program.run(async () => late.waitUntilReady()),
+        { code: 'client-closed' },
+      );
+      Error.prepareStackTrace = (_, sites) => sites;
+      assert.match(String(await wait(done, undefined, late)), /closed/);
+    });
+  });
 });

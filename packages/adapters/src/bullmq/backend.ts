@@ -71,8 +71,8 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
       await Promise.all([this.#readsEvents && this.#fixEventsStart(), super.waitUntilReady()]);
     } catch (error) {
       // `waitUntilFinished` makes this call where a rejection would end the process, whereas a program's own call must reject.
-      // Only the stack tells them apart. `QueueEvents` emits the same error.
-      if (caller?.stack?.includes('.waitUntilFinished') !== true) throw error;
+      // Only the stack, which `Error.prepareStackTrace` can make any value, tells them apart. `QueueEvents` emits the same error.
+      if (!String(caller?.stack).includes('.waitUntilFinished')) throw error;
     }
   }
 
