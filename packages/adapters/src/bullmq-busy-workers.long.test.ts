@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DelayedError, type JobsOptions, type WorkerOptions } from 'bullmq';
 import { type TestCluster, withTestCluster } from 'quorate/testing';
+import { Breathers } from './bullmq/claims/breathers.ts';
 import { jobsOf } from './testing/bullmq-operations.ts';
 import { root, startProducer } from './testing/queue-outages.ts';
 import { type Processor, SimulatedProgram } from './testing/simulated-program.ts';
@@ -315,6 +316,19 @@ describe("the check for a dead BullMQ worker's jobs", () => {
       }
       await cluster.until(() => seen.stalled.length > 0);
       assert.ok(seen.ended.length > 200, `${seen.ended.length} jobs have run during the check`);
+    });
+  });
+
+  it('asks for no pause because of the late ends of its own worker', async (context) => {
+    const slow = new SlowProcesses(context);
+    const pauses = context.mock.method(Breathers.prototype, 'take');
+    await withTestCluster({}, async (cluster) => {
+      const { call } = await startProducer(cluster);
+      await call(async (queue) => queue.addBulk(jobsOf(100)));
+      const compute: Processor = async () => slow.block(process, 2_000);
+      const { process, seen } = startWorker(cluster, 'living', compute, { ...shortLocks, concurrency: 5 });
+      await cluster.until(() => seen.ended.length === 100, { withinMs: 900_000 });
+      assert.deepEqual([pauses.mock.callCount(), seen.stalled], [0, []]);
     });
   });
 

@@ -173,6 +173,7 @@ export abstract class WorkingBackend extends ReadingBackend {
       {
         read: async (query) => queues.readInBackground(queue, query),
         submit: async (operation) => queues.submit(queue, 'producer', operation).result,
+        isEnding: (id) => this.renewals.isEnding(id),
         breathers: queues.breathers,
       },
       { stalledInterval, maxStalledCount },

@@ -178,6 +178,11 @@ export class Renewals {
     }
   }
 
+  /** Whether the job's end is under way, and its claim is still renewed. */
+  isEnding(id: string): boolean {
+    return (this.#claims.get(id)?.end?.lostMs ?? Infinity) < conflictingLocksMax * this.lockDuration;
+  }
+
   #find(id: string, token: string | undefined): Claim | undefined {
     const claim = this.#claims.get(id);
     return claim?.token === token ? claim : undefined;
@@ -222,10 +227,8 @@ export class Renewals {
     const [holdUp] = this.#holdUps;
     const heldUpMs = holdUp === undefined ? 0 : performance.now() - holdUp.sinceMs;
     const wantsAll = this.#followsLateCall || heldUpMs > lockDuration / 8;
-    const wanted = [...this.#claims.values()].filter(({ number, end }) =>
-      end === null
-        ? wantsAll || (holdUp !== undefined && number > this.#started)
-        : end.lostMs < conflictingLocksMax * lockDuration,
+    const wanted = [...this.#claims.values()].filter(({ id, number, end }) =>
+      end === null ? wantsAll || (holdUp !== undefined && number > this.#started) : this.isEnding(id),
     );
     const late = wanted.filter((claim) => this.#isLate(claim));
     // Claims that were lengthened for a slow worker are renewed together, so that only one of its commits conflicts.

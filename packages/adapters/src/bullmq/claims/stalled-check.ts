@@ -21,6 +21,8 @@ const probeCreditMaxMs = 250;
 export type StalledCheckAccess = {
   read<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result>;
   submit<Result>(operation: QueueOperation<Result>): Promise<Result>;
+  /** Whether this worker is committing the end of that job. */
+  isEnding(id: string): boolean;
   readonly breathers: Breathers;
 };
 
@@ -41,6 +43,8 @@ export class StalledCheck {
   #outageMs = -Infinity;
   /** Before its first look, the check cannot know whether an outage has just ended. */
   #hasLooked = false;
+  /** Whether this run has a reason to pause the claims: a failed request, or an overdue claim that two reads have found unchanged. */
+  #mayPauseClaims = false;
 
   constructor(access: StalledCheckAccess, options: StalledCheckOptions) {
     this.#access = access;
@@ -49,6 +53,7 @@ export class StalledCheck {
 
   /** Resolves to the ids of the jobs that it has put back. Waits through outages until the signal is aborted. */
   async run(signal: AbortSignal): Promise<string[]> {
+    this.#mayPauseClaims = false;
     const ending = new AbortController();
     const watching = this.#watchEventLoop(ending.signal);
     try {
@@ -66,7 +71,7 @@ export class StalledCheck {
       const pauseMs = performance.now();
       await pause(probeIntervalMs, signal);
       const wasBlocked = performance.now() - pauseMs > probeIntervalMs + probeCreditMaxMs;
-      if (wasBlocked && this.#outageMs > startMs) this.#access.breathers.ask(this);
+      if (wasBlocked && this.#mayPauseClaims && this.#outageMs > startMs) this.#access.breathers.ask(this);
     }
     this.#access.breathers.end(this);
   }
@@ -77,6 +82,7 @@ export class StalledCheck {
         return await this.#lookTwice(signal);
       } catch (error) {
         this.#outageMs = performance.now();
+        this.#mayPauseClaims = true;
         await pauseAfter(error, signal);
         if (!isTransient(error) && !signal.aborted) throw error;
       }
@@ -86,15 +92,21 @@ export class StalledCheck {
 
   async #lookTwice(signal: AbortSignal): Promise<string[]> {
     const { stalledInterval, maxStalledCount } = this.#options;
-    const { keys, suspects } = await this.#timed(
-      this.#access.read(async (reader) => ({ keys: reader.keys, suspects: await activeJobs(reader) })),
+    const { keys, active } = await this.#timed(
+      this.#access.read(async (reader) => ({ keys: reader.keys, active: await activeJobs(reader) })),
     );
     const mayFollowOutage = !this.#hasLooked;
     this.#hasLooked = true;
     // A claim that expires after the grace period's planned end may have expired only because the store was blocked.
     const latest = Date.now() + graceMaxMs;
     const isOverdue = ({ deadline }: Suspect): boolean => deadline < Math.min(Date.now(), latest);
+    // A worker that computes ends its jobs late, and must not pause its claims to check on itself.
+    const others = active.filter(({ id }) => !this.#access.isEnding(id));
+    if (!others.some(isOverdue)) return [];
+    // A slow look can show jobs that have ended since.
+    const suspects = await this.#timed(this.#access.read(async (reader) => stillUnchanged(reader, others)));
     if (!suspects.some(isOverdue)) return [];
+    this.#mayPauseClaims = true;
     await this.#timed(this.#access.submit(proveWritable(keys)));
     // A worker that checks more often than the grace period lasts cannot miss an outage, so it need not wait as long.
     const usualMs = Math.min(Math.max(stalledInterval, graceMinMs), graceMaxMs);
@@ -138,9 +150,19 @@ export class StalledCheck {
 
 /** The active jobs, newest first, so that the oldest ends up at the front of the queue. */
 async function activeJobs(reader: QueueReader): Promise<Suspect[]> {
+  const entries = await reader.list({ prefix: reader.keys.index('active') }, { keysOnly: true });
+  return readSuspects(reader, entries.map((entry) => nameIn(entry.keyText())).reverse());
+}
+
+async function stillUnchanged(reader: QueueReader, suspects: readonly Suspect[]): Promise<Suspect[]> {
+  const versions = new Map(suspects.map(({ id, version }) => [id, version]));
+  const current = await readSuspects(reader, [...versions.keys()]);
+  return current.filter(({ id, version }) => version === versions.get(id));
+}
+
+/** Leaves out the jobs that are not active. */
+async function readSuspects(reader: QueueReader, ids: readonly string[]): Promise<Suspect[]> {
   const { client, keys, callOptions } = reader;
-  const entries = await reader.list({ prefix: keys.index('active') }, { keysOnly: true });
-  const ids = entries.map((entry) => nameIn(entry.keyText())).reverse();
   const stored =
     ids.length === 0
       ? []
