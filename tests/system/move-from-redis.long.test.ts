@@ -118,37 +118,9 @@ test('a service on BullMQ 5 moves its queues', { skip }, async (t) => {
     );
   });
 
-  await t.test('the list names each queue', async () => {
-    const command = list.replace('-u "$REDIS_URL"', `-s '${connection.path}'`);
-    const names = await new Guide(page).succeeds(
-      command.replace('redis-cli', (program ?? '').replace(/server$/, 'cli')),
-    );
-    assert.deepEqual(names.trim().split('\n').sort(), ['bull:mail:meta', 'bull:reports:meta']);
-  });
-
-  await t.test('the script refuses to copy beside an idle worker', async () => {
-    await oldMail.pause();
-    const worker = closing(new bullmq5.Worker('mail', async () => 'done', { connection }));
-    await worker.waitUntilReady();
-    await assert.rejects(run(copy), /Stop the workers of mail/);
-    await worker.close();
-    await eventually('the worker is gone', async () => assert.equal(await oldMail.getWorkersCount(), 0));
-    await oldMail.resume();
-  });
-
   await t.test('a user who may not write copies the jobs and the scheduler', async () => {
-    await redis.acl(
-      'SETUSER',
-      'reader',
-      'on',
-      '>secret',
-      '~*',
-      '+@read',
-      '+@connection',
-      '+eval',
-      '+evalsha',
-      '+info',
-    );
+    const rules = 'on >secret ~* +@read +@connection +eval +evalsha +info';
+    await redis.acl('SETUSER', 'reader', ...rules.split(' '));
     const reader = stores.replace(
       'Redis(REDIS_URL)',
       "Redis(REDIS_URL, { username: 'reader', password: 'secret' })",
@@ -181,6 +153,18 @@ test('a service on BullMQ 5 moves its queues', { skip }, async (t) => {
     assert.deepEqual(await redis.keys('bull:*'), []);
     assert.equal(await mail.getJobState(welcome.id ?? ''), 'completed');
   });
+});
+
+test('the list names each queue, and the script copies nothing beside an idle worker', { skip }, async () => {
+  await using service = await openService();
+  const { connection, run, closing } = service;
+  for (const name of ['mail', 'reports'])
+    await closing(new bullmq5.Queue(name, { connection })).add('later', {}, { delay: hourMs });
+  const cli = `'${(program ?? '').replace(/server$/, 'cli')}' -s '${connection.path}'`;
+  const names = await new Guide(page).succeeds(list.replace('redis-cli -u "$REDIS_URL"', cli));
+  assert.deepEqual(names.trim().split('\n').sort(), ['bull:mail:meta', 'bull:reports:meta']);
+  await closing(new bullmq5.Worker('mail', async () => 'done', { connection })).waitUntilReady();
+  await assert.rejects(run(copy), /Stop the workers of mail/);
 });
 
 test('a scheduler with `every` keeps the rhythm of a repeat job by `startDate`', { skip }, async () => {
