@@ -1,6 +1,14 @@
 import type { QuorateClient } from 'quorate';
 import { Check } from '../shared/check.ts';
-import { jobName, type Plan, rateLimit, type Run, schedulerIntervalMs } from './workload.ts';
+import {
+  jobName,
+  largeFlowChildren,
+  logLine,
+  type Plan,
+  rateLimit,
+  type Run,
+  schedulerIntervalMs,
+} from './workload.ts';
 
 /** A key that a commit has written. docs/internals/bullmq-layout.md describes the keys and their values. */
 type Put = { readonly queue: string; readonly folder: string; readonly id: string; readonly value: string };
@@ -11,6 +19,28 @@ type JobRecord = {
   readonly initial: { readonly schedulerId?: string; readonly parent?: { id: string; queueKey: string } };
 };
 type QueueEvent = { event: string; jobId?: string; returnvalue?: [Run]; failedReason?: string };
+type Status = {
+  readonly claim?: { readonly deadline: number };
+  readonly processedBy: string;
+  readonly processedOn: number;
+};
+
+/** A claim as the commit at `revision` has last written it. `holder` is the name of a process. */
+export type Claim = {
+  readonly holder: string;
+  readonly sinceMs: number;
+  readonly deadlineMs: number;
+  readonly revision: number;
+};
+
+/** `seenMs` is when the audit saw the commit, by `Date.now()`. */
+export type Stall = {
+  readonly job: AuditedJob;
+  readonly start: number;
+  readonly claim: Claim | null;
+  readonly revision: number;
+  readonly seenMs: number;
+};
 
 export type AuditedJob = {
   readonly name: string;
@@ -22,6 +52,7 @@ export type AuditedJob = {
   /** The starts that were counted for the rate limit. */
   limitedStarts: number;
   endedChildren: number;
+  claim: Claim | null;
   end: { readonly state: string; readonly start: number } | null;
 };
 
@@ -32,6 +63,9 @@ export class CommitAudit {
   readonly units: Set<string> = new Set();
   /** For each scheduler, its latest job, and the number of its jobs that have ended. */
   readonly schedulers: Map<string, { latest: AuditedJob; ends: number }> = new Map();
+  readonly stalls: Stall[] = [];
+  /** How many jobs each process has ended. */
+  readonly endsOf: Map<string, number> = new Map();
   /** The last revision that was checked. The history must not be compacted beyond it. */
   revision = 0;
   /** The first problem that was found. */
@@ -49,7 +83,11 @@ export class CommitAudit {
     stops: new Check('no scheduler stops', 'jobs with a successor'),
     doubles: new Check('no scheduler doubles', 'jobs'),
     rate: new Check('the rate limit holds', 'full windows'),
+    largeFlows: new Check('a large flow across queues completes', 'flows'),
+    logs: new Check('a long log is whole when its job completes', 'logs'),
   } as const;
+  /** The lines of the jobs that have not ended. */
+  readonly #logs = new Map<string, Set<string>>();
   #window = { count: 0, until: 0 };
 
   /** Runs until the signal is aborted. */
@@ -68,15 +106,33 @@ export class CommitAudit {
   }
 
   #checkCommit(puts: readonly Put[]): void {
-    const { job = [], status = [], events = [] } = Object.groupBy(puts, ({ folder }) => folder);
-    const added = job.map((put) => newJob(jobName(put.queue, put.id), JSON.parse(put.value) as JobRecord));
+    const { job = [], status = [], events = [], log = [] } = Object.groupBy(puts, ({ folder }) => folder);
+    // The lists check the backlog. If one of its jobs starts, it is an unknown job here.
+    const added = job
+      .filter(({ queue }) => queue !== 'backlog')
+      .map((put) => newJob(jobName(put.queue, put.id), JSON.parse(put.value) as JobRecord));
     for (const [unit, jobs] of Map.groupBy(added, ({ record }) => record.data.unit)) {
       if (jobs[0]?.record.initial.schedulerId === undefined) this.#checkUnit(unit, jobs);
       else for (const scheduled of jobs) this.#checkScheduled(unit, scheduled);
     }
     for (const put of status) if (put.queue === 'limited') this.#checkRate(put);
+    for (const put of log) this.#noteLine(put);
     for (const { queue, value } of events)
       for (const event of parseEvents(value)) this.#checkEvent(jobName(queue, event.jobId), event);
+    // This comes last, because one commit can take a job from its holder and claim it again.
+    for (const put of status) this.#noteClaim(put);
+  }
+
+  #noteLine({ queue, id, value }: Put): void {
+    const name = jobName(queue, id);
+    this.#logs.set(name, (this.#logs.get(name) ?? new Set<string>()).add(value));
+  }
+
+  #noteClaim({ queue, id, value }: Put): void {
+    const job = this.jobs.get(jobName(queue, id));
+    if (job === undefined) return;
+    const { claim, processedBy: holder, processedOn: sinceMs } = JSON.parse(value) as Status;
+    job.claim = claim ? { holder, sinceMs, deadlineMs: claim.deadline, revision: this.revision } : null;
   }
 
   #checkUnit(unit: string, jobs: readonly AuditedJob[]): void {
@@ -126,9 +182,20 @@ export class CommitAudit {
     const job = this.jobs.get(name);
     if (job === undefined) return this.#observe(this.checks.ended, `the unknown job ${name} is ${event}`);
     this.#observe(this.checks.ended, job.end !== null && `${name} is ${event} after it has ${job.end.state}`);
-    if (event === 'stalled') job.stalls += 1;
+    if (event === 'stalled') this.#noteStall(job);
     else if (event === 'active') this.#checkStart(job);
     else this.#checkEnd(job, event, returnvalue?.[0] ?? parseFailure(failedReason));
+  }
+
+  #noteStall(job: AuditedJob): void {
+    job.stalls += 1;
+    this.stalls.push({
+      job,
+      start: job.starts,
+      claim: job.claim,
+      revision: this.revision,
+      seenMs: Date.now(),
+    });
   }
 
   #checkStart(job: AuditedJob): void {
@@ -149,6 +216,8 @@ export class CommitAudit {
     if (typeof run === 'string') return this.#observe(this.checks.attempts, `${name} has failed with ${run}`);
     const { data, opts, initial } = record;
     job.end = { state, start: run.start };
+    if (job.claim !== null) this.endsOf.set(job.claim.holder, (this.endsOf.get(job.claim.holder) ?? 0) + 1);
+    this.#checkLargeEnd(job, state, run);
     const isHolder = run.start === starts - job.replacedStarts;
     this.#observe(this.checks.holder, !isHolder && `start ${run.start} of ${starts} has ended ${name}`);
     const expected =
@@ -168,6 +237,17 @@ export class CommitAudit {
     this.#observe(this.checks.stops, scheduler.latest === job && `${name} has ended without a successor`);
   }
 
+  #checkLargeEnd({ name, record: { data } }: AuditedJob, state: string, { start }: Run): void {
+    if (data.children === largeFlowChildren)
+      this.#observe(this.checks.largeFlows, state !== 'completed' && `${name} has ${state}`);
+    if (data.logLines === undefined) return;
+    const stored = this.#logs.get(name);
+    this.#logs.delete(name);
+    const lines = Array.from({ length: data.logLines }, (_, line) => logLine(start, line));
+    const missing = lines.find((line) => !stored?.has(line));
+    this.#observe(this.checks.logs, missing !== undefined && `the log of ${name} lacks "${missing}"`);
+  }
+
   #observe(check: Check, problem: string | false): void {
     const located = problem === false ? null : `${problem}, at revision ${this.revision}`;
     check.observe(located);
@@ -184,6 +264,7 @@ function newJob(name: string, record: JobRecord): AuditedJob {
     replacedStarts: 0,
     limitedStarts: 0,
     endedChildren: 0,
+    claim: null,
     end: null,
   };
 }

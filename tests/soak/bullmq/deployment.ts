@@ -3,9 +3,12 @@ import { join } from 'node:path';
 import { QuorateClient } from 'quorate';
 import { eventually } from '../../system/harness/eventually.ts';
 import { freePorts } from '../../system/harness/free-ports.ts';
+import { Release } from '../../system/harness/releases.ts';
 import { hostOf, SharingProcess } from '../../system/harness/sharing-process.ts';
 import { patient } from '../shared/bulk.ts';
 import type { Access, Load, ProgramCommands } from './program.ts';
+import type { Connection } from './redis-trap.ts';
+import { oldRelease } from './workload.ts';
 
 const program = join(import.meta.dirname, 'program.ts');
 /** The log reaches its full length early in the run. */
@@ -30,14 +33,27 @@ export class Deployment implements AsyncDisposable {
   readonly #directory: string;
   readonly #posts: readonly Post[];
   readonly #seed: number;
+  readonly #redis: Connection;
   #startCount = 0;
 
-  static async prepare(setup: Setup, directory: string, seed: number): Promise<Deployment> {
-    const plan = setup === 'shared' ? planShared(directory) : await planMembers(directory);
-    return new Deployment(setup, directory, seed, plan);
+  static async prepare(
+    setup: Setup,
+    directory: string,
+    seed: number,
+    redis: Connection,
+  ): Promise<Deployment> {
+    const plan = setup === 'shared' ? await planShared(directory) : await planMembers(directory);
+    return new Deployment(setup, directory, seed, redis, plan);
   }
 
-  private constructor(setup: Setup, directory: string, seed: number, { endpoints, posts }: Layout) {
+  private constructor(
+    setup: Setup,
+    directory: string,
+    seed: number,
+    redis: Connection,
+    { endpoints, posts }: Layout,
+  ) {
+    this.#redis = redis;
     this.setup = setup;
     this.observer = new QuorateClient({ endpoints, ...patient });
     this.#directory = directory;
@@ -57,11 +73,16 @@ export class Deployment implements AsyncDisposable {
   }
 
   async start(): Promise<void> {
-    const others = await Promise.all(this.#posts.slice(0, -1).map(async (post) => this.#open(post)));
-    // The steady process cannot host, so it needs one of the others.
-    const steady = await Promise.all(this.#posts.slice(-1).map(async (post) => this.#open(post)));
+    // A process that cannot host needs one of the others.
+    for (const mayHost of [true, false]) {
+      const posts = this.#posts.filter(
+        ({ access }) => mayHost === ('member' in access && access.member.mayHost !== false),
+      );
+      await Promise.all(posts.map(async (post) => this.#open(post)));
+    }
     await this.observer.get('any');
-    for (const each of [...others, ...steady]) await this.#startLoads(each);
+    await eventually('the backlog is filled', async () => this.steady.process.call('fillBacklog'));
+    for (const each of this.running) await this.#startLoads(each);
   }
 
   /** Kills processes, awaits `meanwhile`, and starts their replacements. */
@@ -75,7 +96,8 @@ export class Deployment implements AsyncDisposable {
   /** The host of the shared store, or the leader of the three members. */
   async host(): Promise<Running> {
     return eventually('a process hosts or leads', async () => {
-      const all = [...this.running];
+      // The computing process never hosts, and takes seconds to say so.
+      const all = [...this.running].filter(({ loads }) => !loads.includes('computing'));
       const process = this.setup === 'shared' ? await hostOf(all.map((each) => each.process)) : null;
       const leader =
         this.setup === 'members' ? (await this.#statuses()).findIndex((each) => each.isLeader) : null;
@@ -108,7 +130,7 @@ export class Deployment implements AsyncDisposable {
     const process = SharingProcess.start<ProgramCommands>('process', program);
     const running = { title, access, loads, name, process };
     this.running.add(running);
-    await process.call('open', access, this.#directory, name);
+    await process.call('open', access, this.#directory, name, this.#redis);
     return running;
   }
 
@@ -117,11 +139,15 @@ export class Deployment implements AsyncDisposable {
   }
 }
 
-/** The steady process is the last post. */
 type Layout = { readonly endpoints: readonly string[]; readonly posts: readonly Post[] };
 
-/** There are two workers and two producers, so that one of each is a guest. */
-function planShared(directory: string): Layout {
+/**
+ * There are two workers and two producers, so that one of each is a guest. The computing worker never hosts, because it would
+ * block the store. Nor does release 0.9.0, because the soak judges the current member.
+ */
+async function planShared(directory: string): Promise<Layout> {
+  // The first call installs the release, with a warning that no process of the run may print.
+  await Release.of(oldRelease);
   const member = { dataDir: join(directory, 'store'), shared: true, settings };
   const loads = ['worker', 'producer', 'worker', 'producer'] as const;
   const guest = { member: { dataDir: member.dataDir, shared: true, mayHost: false } };
@@ -129,6 +155,8 @@ function planShared(directory: string): Layout {
     endpoints: [`unix://${join(member.dataDir, 'sockets/client.sock')}`],
     posts: [
       ...loads.map((load) => ({ title: load, access: { member }, loads: [load] })),
+      { title: 'old', access: { ...guest, release: oldRelease }, loads: ['old'] },
+      { title: 'computing', access: guest, loads: ['computing'] },
       { title: 'steady', access: guest, loads: ['worker', 'producer'] },
     ],
   };
@@ -153,6 +181,7 @@ async function planMembers(directory: string): Promise<Layout> {
       ...memberPosts,
       { title: 'worker', access: { endpoints }, loads: ['worker'] },
       { title: 'producer', access: { endpoints }, loads: ['producer'] },
+      { title: 'computing', access: { endpoints }, loads: ['computing'] },
       { title: 'steady', access: { endpoints }, loads: ['worker', 'producer'] },
     ],
   };

@@ -2,7 +2,8 @@ import type { QuorateClient } from 'quorate';
 import { Check } from '../shared/check.ts';
 import { readJournals } from '../shared/journal.ts';
 import type { CommitAudit } from './commit-audit.ts';
-import { jobName } from './workload.ts';
+import type { Setup } from './deployment.ts';
+import { jobName, type Run, titleOf } from './workload.ts';
 
 const lostJob = /^(?:Missing lock|Missing key|Lock mismatch|could not renew lock) for job ([\w:-]+)/;
 /** The keys that a queue keeps without jobs and schedulers. A killed worker's entry lasts until its lease ends. */
@@ -33,6 +34,36 @@ export async function checkOutcomes(directory: string, audit: CommitAudit): Prom
     errors.observe(stalls > 0 ? null : `${queue}: ${message}`);
   }
   return [stored, ended, reported, errors];
+}
+
+/** Checks what `waitUntilFinished` and the lists of the backlog have returned. */
+export async function checkResults(directory: string, audit: CommitAudit): Promise<readonly Check[]> {
+  const waits = new Check('waitUntilFinished gives the stored end of its job', 'waits');
+  for (const { job, state, text } of await readJournals(directory, 'wait')) {
+    const end = audit.jobs.get(job)?.end;
+    const isRight =
+      end?.state === state && text === JSON.stringify({ start: end.start, children: 0 } satisfies Run);
+    waits.observe(
+      isRight ? null : `the wait for ${job} has ${state} with ${text}, for ${JSON.stringify(end)}`,
+    );
+  }
+  const lists = {
+    whole: new Check('a list of the backlog has all its jobs, in order', 'lists'),
+    pages: new Check('consecutive pages of the backlog have the right jobs', 'series of pages'),
+  };
+  for (const { kind, problem } of await readJournals(directory, 'list')) lists[kind].observe(problem);
+  return [waits, lists.whole, lists.pages];
+}
+
+/** The audit has checked each end. These checks fail if such a worker had none. */
+export function checkSpecialWorkers(setup: Setup, audit: CommitAudit): readonly Check[] {
+  const checkEnds = (title: string, worker: string): Check => {
+    const check = new Check(`${worker} ends jobs beside the other workers`, 'jobs');
+    for (const [process, count] of audit.endsOf) if (titleOf(process) === title) check.observe(null, count);
+    return check;
+  };
+  const computing = checkEnds('computing', 'the computing worker');
+  return setup === 'shared' ? [computing, checkEnds('old', 'the worker of release 0.9.0')] : [computing];
 }
 
 /** All jobs and schedulers must have been removed. */

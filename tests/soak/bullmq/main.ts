@@ -8,8 +8,9 @@ import { report, tell } from '../shared/soak-steps.ts';
 import { natural, positive } from '../soak-options.ts';
 import { Deployment, type Setup, setups } from './deployment.ts';
 import { QueueSoak } from './queue-soak.ts';
+import { RedisTrap } from './redis-trap.ts';
 
-const { setup, minutes, seed, levels } = new Command('soak:bullmq')
+const { setup, minutes, seed, levels, timing } = new Command('soak:bullmq')
   .description(
     "Runs BullMQ's workers and producers through faults, and checks jobs, schedulers and resources.",
   )
@@ -19,8 +20,9 @@ const { setup, minutes, seed, levels } = new Command('soak:bullmq')
   .option('--minutes <minutes>', 'how long the load goes on, at least', positive, 30)
   .option('--seed <seed>', 'chooses the jobs and the faults', natural, randomInt(1_000_000))
   .option('--no-levels', 'do not judge memory and live keys, which need a long run')
+  .option('--no-timing', 'only print stalls and timeouts that no fault explains, as on a busy machine')
   .parse()
-  .opts<{ setup: Setup; minutes: number; seed: number; levels: boolean }>();
+  .opts<{ setup: Setup; minutes: number; seed: number; levels: boolean; timing: boolean }>();
 
 report(await soak());
 
@@ -29,9 +31,16 @@ async function soak(): Promise<readonly Check[]> {
   tell(`${setup}, seed ${seed}; data, logs and journals are in ${directory.path}`);
   // The processes inherit it, and then start with much less CPU.
   process.env['NODE_COMPILE_CACHE'] ??= join(directory.path, 'compile-cache');
-  await using deployment = await Deployment.prepare(setup, directory.path, seed);
-  const options = { directory: directory.path, durationMs: minutes * 60_000, seed, hasLevels: levels };
-  const checks = await new QueueSoak(deployment, options).run();
+  using trap = await RedisTrap.open();
+  await using deployment = await Deployment.prepare(setup, directory.path, seed, trap.connection);
+  const options = {
+    directory: directory.path,
+    durationMs: minutes * 60_000,
+    seed,
+    hasLevels: levels,
+    hasTiming: timing,
+  };
+  const checks = [...(await new QueueSoak(deployment, options).run()), trap.check()];
   if (!checks.every((check) => check.hasPassed)) directory.keep();
   return checks;
 }

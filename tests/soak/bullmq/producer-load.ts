@@ -1,18 +1,16 @@
-import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
-import { type FlowJob, FlowProducer, type JobsOptions, Queue } from 'bullmq';
-import { QuorateError } from 'quorate';
-import type { Journal } from '../shared/journal.ts';
+import { type FlowJob, FlowProducer, type JobsOptions, type Queue } from 'bullmq';
+import { type AddCalls, expectOutage } from './add-calls.ts';
+import { countUnfinished, openQueue } from './queues.ts';
+import type { Connection } from './redis-trap.ts';
 import {
-  eventsKept,
   lockDurationMs,
   type Plan,
-  type QueueName,
-  queueNames,
   type SchedulerName,
   schedulerNames,
   schedulers,
+  type SmallQueueName,
 } from './workload.ts';
 
 const meanPauseMs = 2_000;
@@ -21,29 +19,22 @@ const unfinishedMax = 40;
 const burstCalls = 4;
 const retention = { removeOnComplete: 30, removeOnFail: 10 } as const;
 
-/** Adds single jobs, bulks and flows, and records the outcome of each call. The backend factory must be set. */
+/** Adds small jobs, bulks and flows, and records the outcome of each call. The backend factory must be set. */
 export class ProducerLoad {
   /** How many calls were acknowledged. */
   steps = 0;
-  readonly #name: string;
-  readonly #journal: Journal;
+  readonly #adds: AddCalls;
   readonly #random: RandomStream;
-  readonly #queues: Readonly<Record<QueueName, Queue>>;
-  readonly #flows = new FlowProducer({ connection: {} });
+  readonly #queues: Readonly<Record<SmallQueueName, Queue>>;
+  readonly #flows: FlowProducer;
   readonly #running = new Set<Promise<void>>();
-  #unitCount = 0;
   #isStopped = false;
 
-  constructor(name: string, journal: Journal, seed: number) {
-    this.#name = name;
-    this.#journal = journal;
+  constructor(adds: AddCalls, connection: Connection, seed: number) {
+    this.#adds = adds;
     this.#random = seededRandom(seed);
-    const open = (queue: QueueName): Queue =>
-      new Queue(queue, { connection: {}, streams: { events: { maxLen: eventsKept } } }).on('error', (error) =>
-        this.#expectOutage(error),
-      );
-    this.#queues = { work: open('work'), limited: open('limited') };
-    this.#flows.on('error', (error) => this.#expectOutage(error));
+    this.#queues = { work: openQueue('work', connection), limited: openQueue('limited', connection) };
+    this.#flows = new FlowProducer({ connection }).on('error', expectOutage);
   }
 
   start(): void {
@@ -75,17 +66,6 @@ export class ProducerLoad {
     for (const name of schedulerNames) await this.#queues.work.removeJobScheduler(name);
   }
 
-  async countUnfinished(): Promise<number> {
-    const states = ['waiting', 'prioritized', 'delayed', 'active', 'waiting-children'] as const;
-    const counts = queueNames.map(async (name) => this.#queues[name].getJobCountByTypes(...states));
-    return (await Promise.all(counts)).reduce((sum, count) => sum + count);
-  }
-
-  async removeFinished(): Promise<void> {
-    for (const queue of Object.values(this.#queues))
-      for (const state of ['completed', 'failed'] as const) await queue.clean(0, 0, state);
-  }
-
   /** A rejection is unhandled. It ends the process, and so fails the run. */
   #track(work: Promise<void>): void {
     this.#running.add(work);
@@ -95,25 +75,21 @@ export class ProducerLoad {
   async #repeat(): Promise<void> {
     for (; !this.#isStopped; await sleep(this.#random.integer(2 * meanPauseMs))) {
       try {
-        if ((await this.countUnfinished()) >= unfinishedMax) continue;
+        if ((await countUnfinished(Object.values(this.#queues))) >= unfinishedMax) continue;
         await this.#add();
         if (this.#random.integer(5) === 0) await this.upsertScheduler('renewed');
       } catch (error) {
-        this.#expectOutage(error);
+        expectOutage(error);
       }
     }
   }
 
   async #add(): Promise<void> {
-    const unit = `${this.#name}-${(this.#unitCount += 1)}`;
     try {
-      await this.#addUnit(unit);
-      this.#journal.append({ type: 'add', unit, outcome: 'acknowledged' });
+      await this.#adds.run(async (unit) => this.#addUnit(unit));
       this.steps += 1;
     } catch (error) {
-      const { outcome, code } = this.#expectOutage(error);
-      assert.ok(outcome === 'none' || outcome === 'unknown', `${code} has the outcome ${outcome}`);
-      this.#journal.append({ type: 'add', unit, outcome });
+      expectOutage(error);
     }
   }
 
@@ -131,7 +107,7 @@ export class ProducerLoad {
 
   /** A parent with a leaf, and with a chain that passes through the other queue. */
   #flow(unit: string): FlowJob {
-    const node = (queueName: QueueName, ...children: FlowJob[]): FlowJob => {
+    const node = (queueName: SmallQueueName, ...children: FlowJob[]): FlowJob => {
       const { name, data, opts } = this.#job(unit, 4, children.length);
       return { name, queueName, data, opts: { ...opts, ignoreDependencyOnFailure: true }, children };
     };
@@ -150,11 +126,5 @@ export class ProducerLoad {
       priority: random.pick([0, 0, 1, 2]),
     };
     return { name: 'job', data, opts };
-  }
-
-  #expectOutage(error: unknown): QuorateError {
-    if (!(error instanceof QuorateError)) throw error;
-    if (error.isOutage || error.outcome === 'unknown' || error.code === 'deadline-exceeded') return error;
-    throw error;
   }
 }

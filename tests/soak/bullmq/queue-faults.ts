@@ -4,6 +4,7 @@ import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import { eventually, HopelessError } from '../../system/harness/eventually.ts';
 import type { CommitAudit } from './commit-audit.ts';
 import type { Deployment, Running } from './deployment.ts';
+import { type FaultTime, FaultTimes } from './fault-times.ts';
 import type { Load } from './program.ts';
 import { schedulerNames } from './workload.ts';
 
@@ -16,6 +17,7 @@ const pausesMs = [500, usualPauseMs, usualPauseMs, 8_000, 20_000];
 export class QueueFaults {
   /** How often each fault has happened. */
   readonly counts: Map<string, number> = new Map();
+  readonly times: FaultTimes = new FaultTimes();
   /** A host whose memory is sampled. It is paused, but not killed. */
   spared: Running | null = null;
   readonly #deployment: Deployment;
@@ -23,6 +25,8 @@ export class QueueFaults {
   readonly #random: RandomStream;
   #round: string[] = [];
   #compacted = 0;
+  /** The ends of each process when the last fault had settled. */
+  #settledEnds: ReadonlyMap<string, number> = new Map();
   readonly #faults: Readonly<Record<string, () => Promise<void>>> = {
     'worker is killed': async () => this.#killWorker(),
     'worker is paused': async () => this.#pauseWorker(),
@@ -61,7 +65,8 @@ export class QueueFaults {
         schedulerNames.map((name) => [`the scheduler ${name}`, this.#audit.schedulers.get(name)?.ends ?? 0]),
       );
       for (const { name, process, loads } of this.#deployment.running)
-        for (const load of loads) steps.set(`the ${load} of ${name}`, await process.call('steps', load));
+        for (const load of loads.filter((each) => each !== 'computing'))
+          steps.set(`the ${load} of ${name}`, await process.call('steps', load));
       return steps;
     };
     const before = await countSteps();
@@ -69,13 +74,21 @@ export class QueueFaults {
       for (const [name, count] of await countSteps())
         assert.ok(count > (before.get(name) ?? 0), `${name} stays at ${count}`);
     });
+    // Its jobs take seconds, so those since the fault before count. Otherwise it would slow down the faults.
+    for (const { name } of this.#withLoad('computing'))
+      await this.until(`${name} makes progress`, () =>
+        assert.ok((this.#audit.endsOf.get(name) ?? 0) > (this.#settledEnds.get(name) ?? 0)),
+      );
+    this.#settledEnds = new Map(this.#audit.endsOf);
     await this.#compact();
   }
 
-  /** Like `eventually`, but ends as soon as the audit has found a problem. */
+  /** Like `eventually`, but ends as soon as the audit has found a problem, or a process has printed an error. */
   async until(what: string, probe: () => Promise<void> | void): Promise<void> {
     await eventually(what, async () => {
       if (this.#audit.problem !== null) throw new HopelessError(this.#audit.problem);
+      for (const { name, process } of this.#deployment.running)
+        if (process.errors !== '') throw new HopelessError(`${name} has printed an error`);
       await probe();
     });
   }
@@ -92,7 +105,9 @@ export class QueueFaults {
     const victim = await this.#guest('worker');
     await victim.process.call('hold');
     await this.#burst(this.#deployment.steady);
-    await this.#deployment.replace([victim]);
+    // The other kinds of workers die in addition. Not in the first round, because the computing worker's claims last long.
+    const others = this.hasRunAll ? this.#withLoad(this.#random.pick(['old', 'computing'] as const)) : [];
+    await this.#replace([victim, ...others]);
   }
 
   /** The worker wakes up with a job that another worker has begun, and with a compacted history. */
@@ -100,7 +115,7 @@ export class QueueFaults {
     const victim = await this.#guest('worker');
     const job = await victim.process.call('hold');
     await this.#burst(this.#deployment.steady);
-    await whilePaused(victim, async () => {
+    await this.#whilePaused(victim, async () => {
       if (this.hasRunAll) await this.#pause();
       await this.until(`another worker takes ${job}`, () =>
         assert.ok((this.#audit.jobs.get(job)?.starts ?? 0) > 1),
@@ -113,13 +128,13 @@ export class QueueFaults {
   async #killProducer(): Promise<void> {
     const victim = await this.#guest('producer');
     await this.#burst(victim);
-    await this.#deployment.replace([victim]);
+    await this.#replace([victim]);
   }
 
   async #pauseProducer(): Promise<void> {
     const victim = this.#random.pick([await this.#guest('producer'), this.#deployment.steady]);
     await this.#burst(victim);
-    await whilePaused(victim, async () => {
+    await this.#whilePaused(victim, async () => {
       await this.#pause();
       await this.#compact();
     });
@@ -131,18 +146,49 @@ export class QueueFaults {
     assert.ok(victim !== undefined);
     if (deployment.setup === 'members') await deployment.makeLeader(victim);
     await this.#burst(deployment.steady);
-    await deployment.replace([victim]);
+    await this.#replaceHosts([victim]);
   }
 
   async #pauseHost(): Promise<void> {
     const victim = await this.#deployment.host();
     await this.#burst(this.#deployment.steady);
-    await whilePaused(victim, async () => this.#pause());
+    const outage = this.times.begin('outage', null);
+    await this.#whilePaused(victim, async () => this.#pause());
+    await this.#awaitEnd(outage);
   }
 
   async #killMajority(): Promise<void> {
     await this.#burst(this.#deployment.steady);
-    await this.#deployment.replace(this.#mortalMembers().slice(0, 2), async () => this.#pause());
+    await this.#replaceHosts(this.#mortalMembers().slice(0, 2), async () => this.#pause());
+  }
+
+  async #replace(victims: readonly Running[], meanwhile?: () => Promise<unknown>): Promise<void> {
+    for (const { name } of victims) this.times.begin('kill', name);
+    await this.#deployment.replace(victims, meanwhile);
+  }
+
+  /** The outage can end before the replacements run. */
+  async #replaceHosts(victims: readonly Running[], meanwhile?: () => Promise<void>): Promise<void> {
+    const outage = this.times.begin('outage', null);
+    const killed = Promise.all(victims.map(async ({ process }) => process.ended));
+    await Promise.all([this.#replace(victims, meanwhile), killed.then(async () => this.#awaitEnd(outage))]);
+  }
+
+  async #awaitEnd(outage: FaultTime): Promise<void> {
+    await this.#deployment.observer.get('any');
+    outage.untilMs = Date.now();
+  }
+
+  async #whilePaused({ name, process }: Running, work: () => Promise<void>): Promise<void> {
+    const pause = this.times.begin('pause', name);
+    process.signal('SIGSTOP');
+    await work();
+    process.signal('SIGCONT');
+    pause.untilMs = Date.now();
+  }
+
+  #withLoad(load: Load): readonly Running[] {
+    return [...this.#deployment.running].filter(({ loads }) => loads.includes(load));
   }
 
   #mortalMembers(): readonly Running[] {
@@ -171,10 +217,4 @@ export class QueueFaults {
     this.#compacted = this.#audit.revision;
     await this.#deployment.observer.compact(this.#compacted);
   }
-}
-
-async function whilePaused({ process }: Running, work: () => Promise<void>): Promise<void> {
-  process.signal('SIGSTOP');
-  await work();
-  process.signal('SIGCONT');
 }

@@ -8,9 +8,10 @@ import { checkLevels } from '../shared/journal-checks.ts';
 import { tell } from '../shared/soak-steps.ts';
 import { CommitAudit } from './commit-audit.ts';
 import type { Deployment } from './deployment.ts';
-import { checkLeftovers, checkOutcomes } from './final-checks.ts';
+import { checkLeftovers, checkOutcomes, checkResults, checkSpecialWorkers } from './final-checks.ts';
 import { KeyLevels } from './key-levels.ts';
 import { QueueFaults } from './queue-faults.ts';
+import { checkRepeatedCalls, checkStalls } from './timing-checks.ts';
 import { schedulerNames } from './workload.ts';
 
 /** A start of a process costs much more CPU than its load, so faults keep this distance. */
@@ -26,6 +27,8 @@ export type QueueSoakOptions = {
   readonly seed: number;
   /** Whether memory and live keys are sampled and judged. */
   readonly hasLevels: boolean;
+  /** Whether stalls and timeouts that no fault explains fail the run. They are printed in any case. */
+  readonly hasTiming: boolean;
 };
 
 /** One run of the workload under faults. */
@@ -68,6 +71,12 @@ export class QueueSoak {
     await following;
     for (const count of this.#faults.counts.values()) completion.observe(null, count);
     await this.#printCounts();
+    const { times } = this.#faults;
+    const timing = [
+      checkStalls(this.#audit.stalls, times),
+      await checkRepeatedCalls(this.#options.directory, times),
+    ];
+    if (this.#options.hasTiming) checks.push(...timing);
     return this.#options.hasLevels ? [...checks, ...(await this.#checkLevels())] : checks;
   }
 
@@ -106,7 +115,7 @@ export class QueueSoak {
 
   /** Stops the producers and schedulers, and lets the workers empty the queues. */
   async #finish(): Promise<readonly Check[]> {
-    const { running, steady, observer } = this.#deployment;
+    const { running, steady, observer, setup } = this.#deployment;
     await Promise.all([...running].map(async ({ process }) => process.call('stopProducer')));
     await this.#awaitAudit();
     this.#audit.maySchedulersStop = true;
@@ -115,9 +124,17 @@ export class QueueSoak {
       assert.equal(await steady.process.call('countUnfinished'), 0),
     );
     await Promise.all([...running].map(async ({ process }) => process.call('closeWorker')));
-    await eventually('the finished jobs are removed', async () => steady.process.call('removeFinished'));
+    await eventually('the finished jobs and the backlog are removed', async () =>
+      steady.process.call('removeJobs'),
+    );
     await this.#awaitAudit();
-    return [...(await checkOutcomes(this.#options.directory, this.#audit)), await checkLeftovers(observer)];
+    const { directory } = this.#options;
+    return [
+      ...(await checkOutcomes(directory, this.#audit)),
+      ...(await checkResults(directory, this.#audit)),
+      ...checkSpecialWorkers(setup, this.#audit),
+      await checkLeftovers(observer),
+    ];
   }
 
   async #awaitAudit(): Promise<void> {

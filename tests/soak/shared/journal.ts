@@ -42,11 +42,23 @@ export type SampleRecord = {
   readonly seconds: number;
 } & Readonly<Record<(typeof sampledMeasures)[number], number>>;
 
-/** What BullMQ has told a program: the outcome of a call that adds jobs, the end of a job, or a worker's error. */
+/** What BullMQ has told a program: the outcome of a call that adds jobs, the end of a job, a worker's error, or the result of a call. */
 export type QueueRecord =
   | { readonly type: 'add'; readonly unit: string; readonly outcome: 'acknowledged' | 'none' | 'unknown' }
   | { readonly type: 'end'; readonly job: string; readonly state: string; readonly start: number }
-  | { readonly type: 'worker-error'; readonly queue: string; readonly message: string };
+  | { readonly type: 'worker-error'; readonly queue: string; readonly message: string }
+  | { readonly type: 'wait'; readonly job: string; readonly state: string; readonly text: string }
+  | { readonly type: 'list'; readonly kind: 'whole' | 'pages'; readonly problem: string | null }
+  | {
+      readonly type: 'repeated-call';
+      readonly process: string;
+      readonly what: string;
+      /** The time of the attempt that succeeded, by `Date.now()`. */
+      readonly fromMs: number;
+      readonly untilMs: number;
+      /** The attempts before it. */
+      readonly failures: readonly { fromMs: number; untilMs: number; message: string }[];
+    };
 
 export type JournalRecord =
   | WriteRecord
