@@ -1,6 +1,5 @@
 import { pause } from '../runner/outages.ts';
 
-/** Other code may block the event loop for ever, so a claim waits no longer than this. */
 const breatherMs = 1_000;
 
 const breathersOf = new WeakMap<object, Breathers>();
@@ -35,7 +34,14 @@ export class Breathers {
 
   /** All claims share one breather. */
   async take(): Promise<void> {
-    if (this.#running === null) this.#checks.clear();
-    await (this.#running ??= pause(breatherMs).then(() => void (this.#running = null)));
+    await (this.#running ??= this.#breathe().then(() => void (this.#running = null)));
+  }
+
+  /** A job that was claimed just before can block through the breather, so that is repeated. Only once, because other code may block for ever. */
+  async #breathe(): Promise<void> {
+    for (let round = 0; round < 2 && this.#checks.size > 0; round += 1) {
+      this.#checks.clear();
+      await pause(breatherMs);
+    }
   }
 }
