@@ -145,11 +145,10 @@ test('a service on BullMQ 5 moves its queues', { skip }, async (t) => {
   await t.test('the check fails if a producer still adds to Redis', async () => {
     await oldMail.add('forgotten', {});
     await assert.rejects(run(copy), /stop every process that still uses Redis/);
-    await assert.rejects(run(obliterate), /has changed on Redis/);
   });
 
-  await t.test('obliterating without its check empties Redis, and leaves the jobs on Quorate', async () => {
-    await run(obliterate.replace(/^const \{ queues \}.*\n.*\n/m, ''));
+  await t.test('obliterating empties Redis, and leaves the jobs on Quorate', async () => {
+    await run(obliterate);
     assert.deepEqual(await redis.keys('bull:*'), []);
     assert.equal(await mail.getJobState(welcome.id ?? ''), 'completed');
   });
@@ -187,11 +186,14 @@ test('Redis is emptied only after a complete copy, also if one of its queues is 
   await mail.add('old', {});
   const abort = new AbortController();
   const onProgress = ({ step }: { step: string }) => void (step === 'copy' && abort.abort());
+  await assert.rejects(run(obliterate), /no complete copy of bull:mail/);
   await assert.rejects(copyQueues({ from: [mail], client, onProgress, signal: abort.signal }));
-  await assert.rejects(run(obliterate), /The copy was not complete/);
+  await assert.rejects(run(obliterate), /no complete copy of bull:mail/);
   assert.equal(await mail.getWaitingCount(), 1);
+  await run(copy);
   await run(obliterate);
   assert.deepEqual(await redis.keys('bull:*'), []);
+  await run(obliterate); // as after an interruption
 });
 
 test('logins are copied, also one whose stored date has passed', { skip }, async () => {
