@@ -185,6 +185,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     '919551ce',
     'fe71e518',
     '730d4367',
+    'c562569a',
   ]) {
     test(`is applied over the manifests of ${release}`, { skip: missingRelease(release) }, async () => {
       const guide = new Guide('docs/operating/upgrades.md', plane.directory);

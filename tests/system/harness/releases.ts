@@ -22,6 +22,7 @@ const releases = [
   { commit: '919551ce', version: 6 },
   { commit: 'fe71e518', version: 6 },
   { commit: '730d4367', version: 6 },
+  { commit: 'c562569a', version: 6 },
 ] as const;
 
 const choice = process.env['QUORATE_TEST_RELEASES'];
