@@ -33,12 +33,20 @@ export async function readSummaries(
   queues: readonly FoundQueue[],
   callOptions: CallOptions,
 ): Promise<QueueSummary[]> {
-  const summaries: QueueSummary[] = [];
-  while (summaries.length < queues.length) {
-    const part = queues.slice(summaries.length, summaries.length + queuesAtOnce);
-    summaries.push(...(await Promise.all(part.map(async (queue) => readSummary(store, queue, callOptions)))));
+  return readEach(queues, async (queue) => readSummary(store, queue, callOptions));
+}
+
+/** Calls `read` for a few queues at a time, and keeps their order. */
+export async function readEach<Queue, Result>(
+  queues: readonly Queue[],
+  read: (queue: Queue) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  while (results.length < queues.length) {
+    const part = queues.slice(results.length, results.length + queuesAtOnce);
+    results.push(...(await Promise.all(part.map(read))));
   }
-  return summaries;
+  return results;
 }
 
 /** Takes at most three requests, unless the queue has thousands of clients. Of each index, it reads the count and one key. */

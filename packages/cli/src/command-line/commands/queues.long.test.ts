@@ -273,6 +273,49 @@ test('doctor names queues with failed jobs or without a worker, as information',
   assert.match(await text('doctor'), /\nqueues +info +invoices: 1 failed job\n/);
 });
 
+test('doctor counts the overdue jobs of a queue without a worker, and no others', async (t) => {
+  const { client, json, queue, worker } = await setUp(t);
+  const past = { timestamp: Date.now() - 2 * hour, delay: hour };
+  /** Leaves one active job for each duration of a lock, and no worker. */
+  const abandon = async (name: string, lockDurations: number[]) => {
+    const [producer, taker] = [queue(name), worker(name, { skipStalledCheck: true })];
+    for (const duration of lockDurations) {
+      await producer.add('job', {});
+      await (await taker.getNextJob('token', { block: false })).extendLock('token', duration);
+    }
+    await taker.close();
+    return producer;
+  };
+  await (await abandon('early', [hour])).add('job', {}, { delay: hour });
+  const later = { every: hour, startDate: Date.UTC(2100, 0, 1) };
+  await queue('early').upsertJobScheduler('nightly', later);
+  await (await queue('scheduled').upsertJobScheduler('dump', later)).changeDelay(1);
+  await abandon('many', Array(20).fill(1));
+  // These statuses become as large as the backend allows.
+  for await (const status of client.range({ prefix: 'bullmq/bull:many/status/' }, patient))
+    await client.put(status.key, status.text().padEnd(500 * 1024), patient);
+  await abandon('damaged', [1]);
+  await client.put('bullmq/bull:damaged/status/1', 'private {', patient);
+  const mixed = await abandon('mixed/%', [hour, 1, 1]);
+  for (const options of [{}, past, past, past, { delay: hour }]) await mixed.add('job', {}, options);
+  await mixed.pause();
+  await abandon('served', [1]);
+  await queue('served').add('job', {}, past);
+  await worker('served', { skipStalledCheck: true }).waitUntilReady();
+
+  const findings = ofQueues(await json('doctor'));
+  assert.deepEqual(
+    findings.slice(0, -1).map(({ severity, text }) => [severity, text]),
+    [
+      'damaged: the value of the key bull:damaged/status/1 is damaged',
+      'many: at least 16 overdue active jobs and no worker',
+      'mixed/%: 3 overdue delayed jobs, 2 overdue active jobs, 1 waiting job and no worker, paused',
+      'scheduled: 1 overdue delayed job and no worker',
+    ].map((text) => ['ok', text]),
+  );
+  assert.match(findings.at(-1).text, /^4 of 6 queues may need attention/);
+});
+
 test('doctor names ten queues of the first 1,000, and goes on if it may not read them', async (t) => {
   const { client, run, json } = await setUp(t);
   const keys = Array.from({ length: 1_001 }, (_, index) => `bullmq/bull:q${index}/failed/0000000000000001/1`);

@@ -1,8 +1,10 @@
 import {
   defaultPrefix,
+  type ExaminedQueue,
   findQueues,
-  type QueueSummary,
-  readSummaries,
+  readEach,
+  readSummary,
+  withOverdueJobs,
 } from '@quorate/adapters/internal/queues';
 import { type QuorateClient, QuorateError } from '@quorate/client';
 import { shown } from '../format/cells.ts';
@@ -26,14 +28,17 @@ export async function checkQueues(
   const store = client.namespace(defaultPrefix);
   try {
     const { queues, isComplete } = await findQueues(store, queuesMax, options);
-    return queues.length === 0 ? [] : findingsOf(await readSummaries(store, queues, options), isComplete);
+    const examined = await readEach(queues, async (queue) =>
+      withOverdueJobs(store, await readSummary(store, queue, options), options),
+    );
+    return queues.length === 0 ? [] : findingsOf(examined, isComplete);
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     return [];
   }
 }
 
-function findingsOf(queues: readonly QueueSummary[], isComplete: boolean): Finding[] {
+function findingsOf(queues: readonly ExaminedQueue[], isComplete: boolean): Finding[] {
   const check = new Check(queuesCheck);
   const titleOf = titlesOf(queues);
   const lines = queues.flatMap((queue) => {
@@ -53,13 +58,17 @@ function findingsOf(queues: readonly QueueSummary[], isComplete: boolean): Findi
   ].map((text) => check.ok(text));
 }
 
-function troublesOf({ counts, workers, isPaused, problem }: QueueSummary): string[] {
+function troublesOf({ counts, workers, isPaused, overdue, problem }: ExaminedQueue): string[] {
   const [failed, waiting] = counts === null ? [0, 0] : [counts.failed, counts.waiting + counts.prioritized];
+  const { delayed = 0, active = 0, hasMoreActive = false } = overdue ?? {};
+  const stuck = [
+    ...(delayed > 0 ? [counted(delayed, 'overdue delayed job')] : []),
+    ...(active > 0 ? [`${hasMoreActive ? 'at least ' : ''}${counted(active, 'overdue active job')}`] : []),
+    ...(waiting > 0 && workers === 0 ? [counted(waiting, 'waiting job')] : []),
+  ];
   return [
     ...(failed > 0 ? [counted(failed, 'failed job')] : []),
-    ...(waiting > 0 && workers === 0
-      ? [`${counted(waiting, 'waiting job')} and no worker${isPaused ? ', paused' : ''}`]
-      : []),
+    ...(stuck.length > 0 ? [`${stuck.join(', ')} and no worker${isPaused ? ', paused' : ''}`] : []),
     ...(problem === null ? [] : [shown(problem)]),
   ];
 }
