@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import type { Job, Queue, Worker } from 'bullmq';
+import { createRedisBackend, type Job, Queue, type Worker } from 'bullmq';
 import * as five from 'bullmq-5';
 import { abandonCopy, type CopyProgress, copyQueues } from './bullmq.ts';
 import { plain, states } from './testing/bullmq-subject.ts';
@@ -141,6 +141,28 @@ test('a copy keeps the open window of a rate limit, and the rest of a TTL', { sk
   assert.equal(Math.round((await target.queue('mail').getRateLimitTtl(1)) / hour), 100);
   assert.equal(await target.queue('mail').getDeduplicationJobId('once'), '1');
   assert.equal(Math.round(((await client.ttl('bullmq/bull:mail/deduplication/once')) ?? 0) / 3_600), 100);
+});
+
+test('a connection with `stringNumbers` makes the same copy', { skip }, async (t) => {
+  const { client, connection, keep, source, target, copy } = await setUp(t);
+  const mail = source.queue('mail');
+  await mail.setGlobalRateLimit(1, 100 * hour);
+  await mail.add('first', {}, { deduplication: { id: 'once', ttl: 100 * hour } });
+  await mail.addBulk(bulk(1_000));
+  await mail.addJobLog('2', 'old line');
+  assert.deepEqual(await runAll(source.worker('mail'), true), ['first']);
+  const options = { connection: { ...connection, stringNumbers: true }, skipMetasUpdate: true };
+  const totals = new Set<number>();
+  await copyQueues({
+    from: [keep(new Queue('mail', options, createRedisBackend))],
+    client,
+    onProgress: ({ total }) => totals.add(total),
+  });
+  assert.deepEqual([...totals], [1_000]);
+  assert.equal(Math.round((await target.queue('mail').getRateLimitTtl(1)) / hour), 100);
+  assert.equal(Math.round(((await client.ttl('bullmq/bull:mail/deduplication/once')) ?? 0) / 3_600), 100);
+  assert.equal(await target.queue('mail').addJobLog('2', 'new line'), 2);
+  assert.equal((await copy(['mail']))[0]?.wasCopiedBefore, true);
 });
 
 test('a copy lists all problems at once, and writes nothing', { skip }, async (t) => {

@@ -39,6 +39,9 @@ export const listNames = Object.keys(lists) as List[];
 
 export type Member = { readonly id: string; readonly score: number };
 
+/** A driver may return the replies to these commands as text, as ioredis does with `stringNumbers`. */
+const integerCommands: ReadonlySet<unknown> = new Set(['EXISTS', 'LLEN', 'PTTL', 'SISMEMBER', 'ZCARD']);
+
 const pageItems = 250;
 /** BullMQ's connections wait for a missing server without a limit. */
 const replyTimeoutMs = 60_000;
@@ -156,7 +159,12 @@ export class RedisQueue {
 
   async #run(groups: readonly (readonly string[])[][]): Promise<unknown[][]> {
     const args = [this.#queue.toKey('meta'), JSON.stringify(groups)];
-    return (await inTime(this.#redis.runCommand('quorateRead', args), this.#signal)) as unknown[][];
+    const answered = (await inTime(this.#redis.runCommand('quorateRead', args), this.#signal)) as unknown[][];
+    return answered.map((replies, group) =>
+      replies.map((reply, index) =>
+        integerCommands.has(groups[group]?.[index]?.[0]) ? Number(reply) : reply,
+      ),
+    );
   }
 }
 
