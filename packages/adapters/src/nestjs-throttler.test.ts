@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { QuorateError } from '@quorate/client';
 import { openTestCluster } from 'quorate/testing';
-import { QuorateThrottlerStorage } from './nestjs-throttler.ts';
+import { QuorateThrottlerStorage, type ThrottlerRecord } from './nestjs-throttler.ts';
 
 const hourMs = 3_600_000;
 
@@ -68,4 +69,61 @@ test('numbers may be text, and other text or the call of an old throttler is ref
   await assert.rejects(increment('ada', hourMs, 'many', 0, 'default'), /limit must be a number/);
   await assert.rejects(increment('ada', hourMs), /needs @nestjs\/throttler 6/);
   assert.throws(() => new QuorateThrottlerStorage({} as never), /`client` is missing/);
+});
+
+test('a busy caller gets exact counts from few commits, also in several processes', async () => {
+  await using cluster = await openTestCluster({ members: 3 });
+  const storages = cluster.members.map(({ client }) => new QuorateThrottlerStorage({ client }));
+  const records: Promise<ThrottlerRecord>[] = [];
+  for (let wave = 0; wave < 4; wave += 1) {
+    for (const storage of storages)
+      for (let n = 0; n < 25; n += 1) records.push(storage.increment('ada', hourMs, 1_000, 0, 'default'));
+    await cluster.clock.sleep(1);
+  }
+  assert.deepEqual(
+    (await Promise.all(records)).map(({ totalHits }) => totalHits).sort((a, b) => a - b),
+    records.map((_, index) => index + 1),
+  );
+  const stored = await cluster.client.get('throttler/default/ada');
+  assert.match(stored?.text() ?? '', /^{"hits":300,/);
+  assert.ok((stored?.version ?? Infinity) <= 4 * storages.length);
+});
+
+test('concurrent requests with different options get the answers of consecutive ones', async (context) => {
+  await using cluster = await openTestCluster({ members: 1 });
+  context.mock.method(Date, 'now', () => hourMs);
+  const storage = new QuorateThrottlerStorage({ client: cluster.client });
+  // The store refuses a window or a block without an end.
+  const requests = [
+    [0, 5, 0],
+    [Infinity, 5, 0],
+    [hourMs, 5, 0],
+    [2 * hourMs, 1, Infinity],
+    [2 * hourMs, 1, 3 * hourMs],
+    [hourMs, 1, hourMs],
+    [hourMs, 9, 0],
+  ] as const;
+  const answer = async (key: string, [ttlMs, limit, blockMs]: (typeof requests)[number]) =>
+    storage
+      .increment(key, ttlMs, limit, blockMs, 'default')
+      .catch((error: unknown) => (error as QuorateError).code);
+  const consecutive = [];
+  for (const request of requests) consecutive.push(await answer('ada', request));
+  assert.deepEqual(
+    consecutive.map((each) => (typeof each === 'string' ? each : each.totalHits)),
+    [1, 'invalid-argument', 1, 'invalid-argument', 2, 3, 3],
+  );
+  assert.deepEqual(await Promise.all(requests.map(async (request) => answer('bob', request))), consecutive);
+  const counts = cluster.client.values<object>('throttler/default/');
+  assert.deepEqual(await counts.get('bob'), await counts.get('ada'));
+});
+
+test("a caller's backlog leaves room for the client's other calls", async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster.startProcess('service', { callsMax: 4, queuedCallsMax: 4 });
+  const storage = new QuorateThrottlerStorage({ client });
+  const increment = async (key: string) => storage.increment(key, hourMs, 1_000, 0, 'default');
+  const flood = Array.from({ length: 100 }, async () => increment('ada'));
+  await Promise.all([...flood, increment('bob'), client.values<number>('other/').update('key', () => 1)]);
+  assert.equal((await increment('ada')).totalHits, 101);
 });

@@ -1,5 +1,6 @@
 import type { QuorateClient } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
+import { KeyBatcher } from './key-batcher.ts';
 import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
 
 /** The `ThrottlerStorageRecord` of `@nestjs/throttler`. Its times are in seconds. */
@@ -13,17 +14,22 @@ export type ThrottlerRecord = {
 /** `endMs` is the end of the window, or of the block if `hits` is above the limit. */
 type Count = { hits: number; endMs: number };
 
+/** The arguments of one `increment`. */
+type Hit = { name: string; key: string; ttlMs: number; limit: number; blockMs: number };
+
 const storageOptions = new OptionNames<AdapterOptions>(adapterNames, { spellings: adapterSpellings });
 
 /**
  * A storage for `@nestjs/throttler` 6, with one limit for all processes:
  * `ThrottlerModule.forRoot({ storage: new QuorateThrottlerStorage({ client }), ... })`. `prefix` defaults to `throttler/`.
  *
- * A window begins at a caller's first request, and does not slide. A blocked caller's requests write nothing.
+ * A window begins at a caller's first request, and does not slide. A blocked caller's requests write nothing, and the
+ * count starts again when the block ends. A caller's concurrent requests share one transaction.
  */
 export class QuorateThrottlerStorage {
   readonly #client: QuorateClient;
   readonly #space: KeySpace;
+  readonly #hits = new KeyBatcher<Hit, ThrottlerRecord>(async (hits) => this.#count(hits));
 
   constructor(options: AdapterOptions) {
     storageOptions.check('QuorateThrottlerStorage', options, arguments[1]);
@@ -31,7 +37,10 @@ export class QuorateThrottlerStorage {
     this.#space = new KeySpace(options.client, options.prefix ?? 'throttler/');
   }
 
-  /** Counts a request for the throttler `name`. Rejects with a `QuorateError` if the cluster does not answer. */
+  /**
+   * Counts a request for the throttler `name`. Rejects with a `QuorateError` if the cluster does not answer, and with
+   * `client-overloaded` if 50,000 requests of this caller are waiting already.
+   */
   async increment(
     key: string,
     ttlMs: number,
@@ -41,21 +50,39 @@ export class QuorateThrottlerStorage {
   ): Promise<ThrottlerRecord> {
     // Older versions pass only two arguments, and nobody would be limited.
     if (name === undefined) throw new TypeError('QuorateThrottlerStorage needs @nestjs/throttler 6 or newer');
-    [ttlMs, limit, blockMs] = [
-      toNumber('ttl', ttlMs),
-      toNumber('limit', limit),
-      toNumber('blockDuration', blockMs),
-    ];
+    return this.#hits.add(JSON.stringify([name, key]), {
+      name,
+      key,
+      ttlMs: toNumber('ttl', ttlMs),
+      limit: toNumber('limit', limit),
+      blockMs: toNumber('blockDuration', blockMs),
+    });
+  }
+
+  async #count(requests: readonly Hit[]): Promise<ThrottlerRecord[]> {
+    const { name, key } = requests[0] as Hit;
     return this.#client.transact(async (tx) => {
       const counts = this.#client.values<Count>(this.#space.range(`${name}/`).prefix).in(tx);
       const stored = await counts.get(key);
       const nowMs = Date.now();
-      const old = stored && stored.endMs > nowMs ? stored : { hits: 0, endMs: nowMs + ttlMs };
-      const hits = old.hits + 1;
-      const endMs = old.hits === limit && blockMs > 0 ? nowMs + blockMs : old.endMs;
-      const seconds = Math.ceil((endMs - nowMs) / 1_000);
-      if (old.hits <= limit) await counts.put(key, { hits, endMs }, { ttlSeconds: seconds + 1 });
-      return { totalHits: hits, timeToExpire: seconds, isBlocked: hits > limit, timeToBlockExpire: seconds };
+      const secondsUntil = (endMs: number): number => Math.ceil((endMs - nowMs) / 1_000);
+      let count = stored;
+      const records = requests.map(({ ttlMs, limit, blockMs }): ThrottlerRecord => {
+        const old = count && count.endMs > nowMs ? count : { hits: 0, endMs: nowMs + ttlMs };
+        const hits = old.hits + 1;
+        const endMs = old.hits === limit && blockMs > 0 ? nowMs + blockMs : old.endMs;
+        const seconds = secondsUntil(endMs);
+        if (old.hits <= limit) count = { hits, endMs };
+        return {
+          totalHits: hits,
+          timeToExpire: seconds,
+          isBlocked: hits > limit,
+          timeToBlockExpire: seconds,
+        };
+      });
+      if (count && count !== stored)
+        await counts.put(key, count, { ttlSeconds: secondsUntil(count.endMs) + 1 });
+      return records;
     });
   }
 }
