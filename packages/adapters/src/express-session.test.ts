@@ -221,6 +221,23 @@ async function serve(store: session.Store, handler: Handler): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
+test('concurrent saves of one session share a write, and those of an old generation fail', async () => {
+  const { store, prefix, get, set } = open();
+  const compareAndSet = promisify(store.compareAndSet.bind(store));
+  const dataOf = (generation: string, visits: number) =>
+    ({ cookie: cookieFor(hourMs), visits, __fastifySessionMetadata: { generation } }) as Visit;
+  await set('a', dataOf('old', 0));
+  await Promise.all([
+    ...Array.from({ length: 150 }, async (_, n) => compareAndSet('a', 'old', dataOf('old', n))),
+    compareAndSet('a', 'old', dataOf('new', 150)),
+    compareAndSet('a', 'new', dataOf('new', 151)),
+    assert.rejects(compareAndSet('a', 'old', dataOf('old', 152)), { code: 'ENOENT' }),
+    assert.rejects(compareAndSet('missing', 'old', dataOf('old', 0)), { code: 'ENOENT' }),
+  ]);
+  assert.equal((await get('a'))?.visits, 151);
+  assert.equal((await client.get(`${prefix}a`))?.version, 2);
+});
+
 test('two servers share the sessions of express-session, and requests that only read write nothing', async () => {
   const { store, prefix, revision } = open();
   const other = new QuorateSessionStore({ client, prefix });

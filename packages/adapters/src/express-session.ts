@@ -2,6 +2,7 @@ import { callbackify, inspect, isDeepStrictEqual } from 'node:util';
 import { type KeyValue, QuorateError } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
 import session, { type SessionData } from 'express-session';
+import { KeyBatcher } from './key-batcher.ts';
 import { adapterNames, type AdapterOptions, adapterSpellings, type Item, KeySpace } from './key-space.ts';
 
 export type QuorateSessionStoreOptions = AdapterOptions & {
@@ -17,7 +18,7 @@ const storeOptions = new OptionNames<QuorateSessionStoreOptions>(
 /** A session lasts so much longer than it must, as a part of its TTL, that most requests need not prolong it. */
 const reserve = 1 / 8;
 
-/** How often `compareAndSet` tries while other requests write the same session. */
+/** How often `compareAndSet` tries while other calls write the same session. */
 const attemptsMax = 100;
 
 /** What this process knows of a session in the store. */
@@ -31,6 +32,9 @@ type StoredSession = {
   /** Tells the session from a later one with the same id. */
   readonly createRevision: number;
 };
+
+/** A call of `compareAndSet`. `generation` is the one that the stored session must have. */
+type Save = { readonly generation: string; readonly item: ReturnType<typeof toItem> };
 
 type Request = Parameters<session.Store['createSession']>[0];
 type Callback<Result = void> = (error: unknown, result?: Result) => void;
@@ -46,6 +50,7 @@ export class QuorateSessionStore extends session.Store {
   readonly #ttlMs: number;
   /** By the objects that express-session has of them. */
   readonly #stored = new WeakMap<object, StoredSession>();
+  readonly #saves = new KeyBatcher<Save, boolean>(async (saves) => this.#saveAll(saves));
 
   constructor(options: QuorateSessionStoreOptions) {
     super();
@@ -70,7 +75,10 @@ export class QuorateSessionStore extends session.Store {
     settle(this.#set(sid, data), callback);
   }
 
-  /** For @fastify/session: writes only while the stored session has this generation, and fails with `ENOENT` otherwise. */
+  /**
+   * For @fastify/session: writes only while the stored session has this generation, and fails with `ENOENT` otherwise.
+   * Concurrent calls for one session share a write. If 50,000 are waiting already, it fails with `client-overloaded`.
+   */
   compareAndSet(sid: string, generation: string, data: SessionData, callback?: Callback): void {
     settle(this.#compareAndSet(sid, generation, data), callback);
   }
@@ -142,14 +150,25 @@ export class QuorateSessionStore extends session.Store {
 
   async #compareAndSet(sid: string, generation: string, data: SessionData): Promise<void> {
     const item = toItem(sid, JSON.stringify(data), Math.max(1, this.#ttlOf(data, null)));
+    if (await this.#saves.add(sid, { generation, item })) return;
+    throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' });
+  }
+
+  /** Returns whether each save found its generation. Each replaces the whole session, so only the last is written. */
+  async #saveAll(saves: readonly Save[]): Promise<boolean[]> {
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
-      const stored = await this.#read(sid);
-      if (stored === null || generationOf(stored) !== generation) {
-        throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' });
-      }
+      const stored = await this.#read((saves[0] as Save).item.sid);
+      if (stored === null) return saves.map(() => false);
+      let current = generationOf(stored);
+      const areAccepted = saves.map(({ generation, item }) => {
+        if (generation !== current) return false;
+        current = generationOf(item);
+        return true;
+      });
+      const item = saves[areAccepted.lastIndexOf(true)]?.item;
       // The parallel requests of a page all prolong its session. One write is enough.
-      if (attempt > 1 && isSameSave(parse(stored), parse(item))) return;
-      if ((await this.#space.putIf(stored.revision, item)) !== null) return;
+      if (item === undefined || (attempt > 1 && isSameSave(parse(stored), parse(item)))) return areAccepted;
+      if ((await this.#space.putIf(stored.revision, item)) !== null) return areAccepted;
     }
     throw new QuorateError(
       'conflict',
@@ -210,7 +229,7 @@ export class QuorateSessionStore extends session.Store {
 }
 
 /** @fastify/session keeps the id of a session that it regenerates, and changes this. */
-function generationOf({ sid, text }: StoredSession): string {
+function generationOf({ sid, text }: Pick<StoredSession, 'sid' | 'text'>): string {
   const data = JSON.parse(text) as { __fastifySessionMetadata?: { generation?: string } };
   return data.__fastifySessionMetadata?.generation ?? sid;
 }
