@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import type { QuorateClient } from '@quorate/client';
 import { createRedisBackend, type Job, Queue, type Worker } from 'bullmq';
 import * as five from 'bullmq-5';
+import type { Redis } from 'ioredis';
 import { abandonCopy, type CopyProgress, copyQueues } from './bullmq.ts';
+import { QueueKeys } from './bullmq/store/layout.ts';
 import { plain, states } from './testing/bullmq-subject.ts';
 import { copySetup } from './testing/copy-setup.ts';
 import { findRedis } from './testing/redis-server.ts';
@@ -357,6 +360,84 @@ test('a copy reads large jobs a few at a time', { skip }, async (t) => {
   await copyQueues({ from: [view], client });
   assert.equal(Math.round(Math.max(...sizes) / data.length), 2);
   assert.equal((await target.queue('mail').getJob('12'))?.data, data);
+});
+
+/** Adds a job whose deduplication id is the qualified name of its queue. */
+async function addDeduplicated(queue: Queue): Promise<Queue> {
+  await queue.add('job', {}, { deduplication: { id: queue.qualifiedName } });
+  return queue;
+}
+
+/** Copies queues that `addDeduplicated` has filled, and asserts that each has exactly its own deduplication id. */
+async function assertDeduplicatedAfterCopy(client: QuorateClient, from: readonly Queue[]): Promise<void> {
+  await copyQueues({ from, client, prefix: '' });
+  for (const { qualifiedName } of from) {
+    const keys = new QueueKeys(qualifiedName);
+    const found = await Array.fromAsync(client.range({ prefix: keys.deduplication() }), (it) => it.keyText());
+    assert.deepEqual(found, [keys.deduplication(qualifiedName)]);
+  }
+}
+
+async function scanCallsOf(redis: Redis): Promise<number> {
+  return Number(/cmdstat_scan:calls=(\d+)/.exec(await redis.info('commandstats'))?.[1]);
+}
+
+test('a copy scans once for each connection, whatever the names of its queues', { skip }, async (t) => {
+  const { client, connection, redis, keep } = await setUp(t);
+  await redis.set('page:de:home', 'no key of a queue');
+  const open = async (prefix: string, name: string, on: Redis | { db: number } = redis) =>
+    addDeduplicated(keep(new Queue(name, { connection: on, prefix }, createRedisBackend)));
+  const from = [
+    await open('bull', 'mail'),
+    await open('bull', 'de'),
+    await open('app:de:dn', 'mail'),
+    await open('{app}', 'a*[b]?\\/%ü'),
+    await open('bull', 'elsewhere', { ...connection, db: 1 }),
+  ];
+  // This is how BullMQ hands over a shared client of node-redis: in a new wrapper for each queue.
+  from.push(intercepting(await open('bull', 'wrapped'), async (read) => read()));
+  await assertDeduplicatedAfterCopy(client, from);
+  assert.equal(await scanCallsOf(redis), 2);
+});
+
+test('in Redis Cluster, a copy scans once for each hash tag', { skip }, async (t) => {
+  const nodes = { a: await setUp(t), b: await setUp(t) };
+  const drivers = {
+    a: await nodes.a.source.queue('unused').getBackend().client,
+    b: await nodes.b.source.queue('unused').getBackend().client,
+  };
+  const cluster = {
+    isCluster: true,
+    defineCommand: (...args: Parameters<typeof drivers.a.defineCommand>) => {
+      for (const driver of Object.values(drivers)) driver.defineCommand(...args);
+    },
+    runCommand: async (name: string, args: string[]) =>
+      drivers[args[0]?.includes('{a}') ? 'a' : 'b'].runCommand(name, args),
+  };
+  const queues = [nodes.a.source.queue('{a}1'), nodes.b.source.queue('{b}'), nodes.a.source.queue('{a}2')];
+  const getBackend = { value: () => ({ client: Promise.resolve(cluster) }) };
+  const from = await Promise.all(
+    queues.map(async (queue): Promise<Queue> => Object.create(await addDeduplicated(queue), { getBackend })),
+  );
+  await assertDeduplicatedAfterCopy(nodes.a.client, from);
+  assert.deepEqual([await scanCallsOf(nodes.a.redis), await scanCallsOf(nodes.b.redis)], [1, 1]);
+});
+
+test('a copy notices a deduplication key that appears after its scan', { skip }, async (t) => {
+  const { client, source, sourceOf } = await setUp(t);
+  const mail = source.queue('mail');
+  await mail.add('job', {});
+  for (const step of ['check', 'copy', 'verify'] as const) {
+    // The job is gone at once, and leaves only its deduplication id.
+    const leaveKey = async () => {
+      await mail.add('brief', {}, { lifo: true, deduplication: { id: step, ttl: hour } });
+      const job = await source.worker('mail').getNextJob('token');
+      job.opts.removeOnComplete = true;
+      await job.moveToCompleted(1, 'token', false);
+    };
+    const copying = copyQueues({ client, ...interrupting(sourceOf('mail'), step, leaveKey) });
+    await assert.rejects(copying, /have changed on Redis/);
+  }
 });
 
 test('a copy refuses a source that changes meanwhile', { skip }, async (t) => {

@@ -9,7 +9,7 @@ import { ClosedQueue, closeQueues, commit, findObstacle, readMetas, type Store }
 import { jobEntries } from './job-entries.ts';
 import { queueEntries } from './queue-entries.ts';
 import { Reading } from './reading.ts';
-import { pairsOf, RedisQueue, type SourceQueue } from './redis-queue.ts';
+import { pairsOf, RedisQueue, type Scans, type SourceQueue } from './redis-queue.ts';
 
 export type CopyQueuesOptions = AdapterOptions & {
   /** The queues on Redis: `new Queue(name, { connection, skipMetasUpdate: true }, createRedisBackend)`. The copy does not close them. */
@@ -97,6 +97,7 @@ export async function copyQueues(
   const store = targetOf('copyQueues', options);
   const { sources, problems } = await openSources(options);
   const names = sources.map(({ keys }) => keys.name);
+  // The stamps must be older than the scan for deduplication keys, which later passes do not repeat.
   const stamps = await Promise.all(sources.map(async (source) => source.glance()));
   const checks: Pass[] = [];
   for (const source of sources) checks.push(await readQueue(new Reading(source, names), 'check', options));
@@ -236,8 +237,9 @@ async function openSources({
     throw new TypeError(`copyQueues: \`from\` must be a list of queues, each made with ${example}`);
   const sources = new Map<string, RedisQueue>();
   const problems: string[] = [];
+  const scans: Scans = new Map();
   for (const [index, queue] of (from as readonly SourceQueue[]).entries()) {
-    const source = await RedisQueue.open(queue, signal);
+    const source = await RedisQueue.open(queue, scans, signal);
     const name = queue?.qualifiedName ?? `from[${index}]`;
     if (source === null)
       problems.push(`${name}: this is no queue of BullMQ 6 on Redis: make it with ${example}`);

@@ -64,7 +64,9 @@ async function* deduplicationEntries(reading: Reading): AsyncGenerator<Entry[], 
   const { source } = reading;
   // A deduplication id with a TTL outlives its job, so only a scan finds them all.
   const [held, successorIds]: [string[], string[]] = [[], []];
-  const types = source.readEach<string, [string]>(await source.scan('d[en]:*'), (name) => [['TYPE', name]]);
+  const types = source.readEach<string, [string]>(await source.deduplicationNames(), (name) => [
+    ['TYPE', name],
+  ]);
   // A job with the id `de` or `dn` has such keys too, for its log and its children.
   for await (const [name, [type]] of types) {
     if (name.startsWith('de:') && type === 'string') held.push(name.slice(3));

@@ -2,6 +2,7 @@ import { addAbortListener } from 'node:events';
 import { clearTimeout, setTimeout } from 'node:timers';
 import type { JobsOptions } from 'bullmq';
 import { QueueKeys, type State } from '../store/layout.ts';
+import { DeduplicationScan } from './deduplication-scan.ts';
 
 /** A `Queue` of BullMQ 6 that was made with `createRedisBackend`. */
 export type SourceQueue = {
@@ -12,6 +13,7 @@ export type SourceQueue = {
 
 /** The part of BullMQ's `IRedisClient` that each of its drivers implements in the same way. */
 type ScriptRunner = {
+  readonly isCluster?: boolean;
   defineCommand(name: string, definition: { readonly numberOfKeys: number; readonly lua: string }): void;
   runCommand(name: string, args: string[]): Promise<unknown>;
 };
@@ -36,6 +38,9 @@ export const lists = {
 } as const satisfies Record<string, State>;
 export type List = keyof typeof lists;
 export const listNames = Object.keys(lists) as List[];
+
+/** The scans of one copy, by connection and then by Redis Cluster's hash tag. */
+export type Scans = Map<object, Map<string, DeduplicationScan>>;
 
 export type Member = { readonly id: string; readonly score: number };
 
@@ -71,22 +76,33 @@ export class RedisQueue {
   readonly keys: QueueKeys;
   readonly #queue: SourceQueue;
   readonly #redis: ScriptRunner;
+  readonly #scan: DeduplicationScan;
   readonly #signal: AbortSignal | undefined;
 
-  private constructor(queue: SourceQueue, redis: ScriptRunner, signal: AbortSignal | undefined) {
+  private constructor(
+    queue: SourceQueue,
+    redis: ScriptRunner,
+    scans: Scans,
+    signal: AbortSignal | undefined,
+  ) {
     this.keys = new QueueKeys(queue.qualifiedName);
     this.#queue = queue;
     this.#redis = redis;
+    this.#scan = joinScan(scans, queue, redis);
     this.#signal = signal;
   }
 
   /** Resolves to null if this is no queue of BullMQ 6 on Redis. */
-  static async open(queue: SourceQueue, signal: AbortSignal | undefined): Promise<RedisQueue | null> {
+  static async open(
+    queue: SourceQueue,
+    scans: Scans,
+    signal: AbortSignal | undefined,
+  ): Promise<RedisQueue | null> {
     const backend = queue?.getBackend?.() as { client?: Promise<ScriptRunner> } | undefined;
     const redis = await inTime(Promise.resolve(backend?.client), signal);
     if (typeof redis?.defineCommand !== 'function') return null;
     redis.defineCommand('quorateRead', { numberOfKeys: 1, lua });
-    return new RedisQueue(queue, redis, signal);
+    return new RedisQueue(queue, redis, scans, signal);
   }
 
   /** BullMQ shortens the names of some options on Redis. */
@@ -128,18 +144,12 @@ export class RedisQueue {
     }
   }
 
-  /** The sorted names of the queue's keys that match a pattern. This visits the whole database. */
-  async scan(pattern: string): Promise<string[]> {
-    const root = this.#queue.toKey('');
-    const match = root.replaceAll(/[\\*?[\]]/g, '\\$&') + pattern;
-    const names = new Set<string>();
-    for (let cursor = '0'; ; ) {
-      const [replies] = await this.#run([[['SCAN', cursor, 'MATCH', match, 'COUNT', '5000']]]);
-      const [[next, keys]] = replies as [[string, string[]]];
-      for (const key of keys) names.add(key.slice(root.length));
-      if (next === '0') return [...names].sort();
-      cursor = next;
-    }
+  /** The sorted names of the queue's keys that begin with `de:` or `dn:`, as of the copy's first pass. */
+  async deduplicationNames(): Promise<string[]> {
+    return this.#scan.namesOf(
+      this.#queue.toKey(''),
+      async (command) => (await this.#run([[command]]))[0]?.[0],
+    );
   }
 
   /** `stamp` changes with nearly every call that changes the queue. `jobs` includes markers. */
@@ -166,6 +176,20 @@ export class RedisQueue {
       ),
     );
   }
+}
+
+function joinScan(scans: Scans, queue: SourceQueue, redis: ScriptRunner): DeduplicationScan {
+  // BullMQ wraps a shared client of node-redis or Bun anew for each queue.
+  const given = (queue as { opts?: { connection?: { connect?: unknown } } }).opts?.connection;
+  const connection = typeof given?.connect === 'function' ? given : redis;
+  // In Redis Cluster a scan sees one node, and only keys with the same hash tag are sure to share a node.
+  const root = queue.toKey('');
+  const tag = redis.isCluster === true ? /\{([^}]*)\}/.exec(root)?.[1] || root : '';
+  const byTag = scans.get(connection) ?? new Map<string, DeduplicationScan>();
+  const scan = byTag.get(tag) ?? new DeduplicationScan();
+  scans.set(connection, byTag.set(tag, scan));
+  scan.include(root);
+  return scan;
 }
 
 function isPlainList(name: List | 'repeat'): boolean {

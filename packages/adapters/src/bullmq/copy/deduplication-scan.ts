@@ -1,0 +1,36 @@
+/** Runs one command on the Redis node that is scanned. */
+type Run = (command: string[]) => Promise<unknown>;
+
+/**
+ * Finds the deduplication keys of all queues on one Redis node. A scan visits the whole database, so the queues and the passes
+ * of a copy share one. Only an add makes such a key, and the copy notices every add by the queue's stamp.
+ */
+export class DeduplicationScan {
+  /** The names that were found, by the beginning of their queue's keys, such as `bull:mail:`. */
+  readonly #names = new Map<string, Set<string>>();
+  #scanning: Promise<void> | undefined;
+
+  /** Call this for every queue before the first call of `namesOf`. */
+  include(root: string): void {
+    this.#names.set(root, new Set());
+  }
+
+  /** The sorted names of a queue's keys that begin with `de:` or `dn:`. */
+  async namesOf(root: string, run: Run): Promise<string[]> {
+    await (this.#scanning ??= this.#scan(run));
+    return [...(this.#names.get(root) ?? [])].sort();
+  }
+
+  async #scan(run: Run): Promise<void> {
+    let cursor = '0';
+    do {
+      const reply = await run(['SCAN', cursor, 'MATCH', '*:d[en]:*', 'COUNT', '5000']);
+      const [next, keys] = reply as [string, string[]];
+      // A prefix or a queue's name can contain `:de:` too, so try every occurrence.
+      for (const key of keys)
+        for (const { index } of key.matchAll(/(?<=:)d[en]:/g))
+          this.#names.get(key.slice(0, index))?.add(key.slice(index));
+      cursor = next;
+    } while (cursor !== '0');
+  }
+}
