@@ -11,6 +11,7 @@ import { openMember } from 'quorate';
 import { copyQueues, quorateBackend } from 'quorate/bullmq';
 import { QuorateSessionStore } from 'quorate/express-session';
 import { eventually } from './harness/eventually.ts';
+import { freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
 import { runSnippet } from './harness/snippet.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
@@ -27,22 +28,34 @@ const hourMs = 3_600_000;
 const timeoutMs = 300_000;
 
 const page = 'docs/guides/move-from-redis.md';
-const [search, replaceRepeats, list, stores, copy, copyLogins, obliterate, drain, drainBack, abandon] =
-  new Guide(page).blocks(
-    'grep -rniE',
-    'removeRepeatableByKey',
-    '--scan',
-    'skipMetasUpdate',
-    'getWorkersCount',
-    'QuorateSessionStore',
-    'obliterate',
-    'oldWorker',
-    'drainingWorker',
-    'abandonCopy',
-  );
+const [
+  search,
+  replaceRepeats,
+  list,
+  stores,
+  copy,
+  copyLogins,
+  obliterate,
+  drain,
+  drainBack,
+  highestId,
+  abandon,
+] = new Guide(page).blocks(
+  'grep -rniE',
+  'removeRepeatableByKey',
+  '--scan',
+  'skipMetasUpdate',
+  'getWorkersCount',
+  'QuorateSessionStore',
+  '.obliterate(',
+  'oldWorker',
+  'drainingWorker',
+  '/counters',
+  'abandonCopy',
+);
 
 /** A Redis of its own, a shared directory, and a project in which the guide's scripts find the packages. */
-async function openService() {
+async function openService(storesScript = stores) {
   await using stack = new AsyncDisposableStack();
   const { socket } = stack.adopt(await startRedis(program ?? ''), (server) => server.stop());
   const connection = { path: socket };
@@ -52,12 +65,12 @@ async function openService() {
   const backend = quorateBackend({ client, timeoutMs });
   await mkdir(join(modules, '.cache'), { recursive: true });
   const project = stack.use(await mkdtempDisposable(join(modules, '.cache/move-'))).path;
-  await writeFile(join(project, 'stores.mjs'), stores);
+  await writeFile(join(project, 'stores.mjs'), storesScript);
   const shell = new Guide(page, project);
   const node = `REDIS_URL='${socket}' DATA_DIR='${dataDir}' '${process.execPath}' --conditions=quorate-source`;
-  const run = async (script: string): Promise<string> => {
+  const run = async (script: string, flags = ''): Promise<string> => {
     await writeFile(join(project, 'script.mjs'), script);
-    return shell.succeeds(`${node} script.mjs`);
+    return shell.succeeds(`${node} script.mjs ${flags}`);
   };
   const owned = stack.move();
   const closing = <T extends { close(): Promise<void> }>(it: T): T => owned.adopt(it, () => it.close());
@@ -65,6 +78,7 @@ async function openService() {
     connection,
     redis,
     client,
+    dataDir,
     backend,
     run,
     closing,
@@ -147,21 +161,43 @@ test('a service on BullMQ 5 moves its queues', { skip }, async (t) => {
     await assert.rejects(run(copy), /stop every process that still uses Redis/);
   });
 
-  await t.test('obliterating empties Redis, and leaves the jobs on Quorate', async () => {
-    await run(obliterate);
-    assert.deepEqual(await redis.keys('bull:*'), []);
-    assert.equal(await mail.getJobState(welcome.id ?? ''), 'completed');
+  await t.test('the last step deletes nothing while Redis has a job that Quorate lacks', async () => {
+    const keys = (await redis.keys('*')).sort();
+    await assert.rejects(run(obliterate), /bull:mail: .* has changed on Redis/);
+    assert.deepEqual((await redis.keys('*')).sort(), keys);
   });
+
+  await t.test(
+    'once that job is moved, obliterating empties Redis, and leaves the jobs on Quorate',
+    async () => {
+      await mail.add('forgotten', {});
+      await run(obliterate, '--skip-check');
+      assert.deepEqual(await redis.keys('bull:*'), []);
+      assert.equal(await mail.getJobState(welcome.id ?? ''), 'completed');
+    },
+  );
 });
 
-test('the list names each queue, and the script copies nothing beside an idle worker', { skip }, async () => {
+test('the list names the queues of every prefix, with each form of a URL', { skip }, async () => {
+  await using service = await openService();
+  const { connection, redis, closing } = service;
+  await closing(new bullmq5.Queue('mail', { connection })).add('job', {});
+  await closing(new bullmq5.Queue('reports', { connection, prefix: 'app' })).add('job', {});
+  const [port] = await freePorts(1);
+  await redis.config('SET', 'bind', '127.0.0.1');
+  await redis.config('SET', 'port', port);
+  const command = list.replaceAll('redis-cli', (program ?? '').replace(/server$/, 'cli'));
+  for (const login of ['', ':secret@', 'default:secret@']) {
+    if (login !== '') await redis.config('SET', 'requirepass', 'secret');
+    const names = await new Guide(page).succeeds(`REDIS_URL=redis://${login}127.0.0.1:${port}\n${command}`);
+    assert.deepEqual(names.trim().split('\n').sort(), ['app:reports:meta', 'bull:mail:meta']);
+  }
+});
+
+test('the script copies nothing beside an idle worker', { skip }, async () => {
   await using service = await openService();
   const { connection, run, closing } = service;
-  for (const name of ['mail', 'reports'])
-    await closing(new bullmq5.Queue(name, { connection })).add('later', {}, { delay: hourMs });
-  const cli = `'${(program ?? '').replace(/server$/, 'cli')}' -s '${connection.path}'`;
-  const names = await new Guide(page).succeeds(list.replace('redis-cli -u "$REDIS_URL"', cli));
-  assert.deepEqual(names.trim().split('\n').sort(), ['bull:mail:meta', 'bull:reports:meta']);
+  await closing(new bullmq5.Queue('mail', { connection })).add('later', {}, { delay: hourMs });
   await closing(new bullmq5.Worker('mail', async () => 'done', { connection })).waitUntilReady();
   await assert.rejects(run(copy), /Stop the workers of mail/);
 });
@@ -194,6 +230,83 @@ test('Redis is emptied only after a complete copy, also if one of its queues is 
   await run(obliterate);
   assert.deepEqual(await redis.keys('bull:*'), []);
   await run(obliterate); // as after an interruption
+});
+
+test('the scripts follow custom prefixes and odd names, and show their progress', { skip }, async () => {
+  const names = ['images/resize', '100%2F [ü]*'];
+  await using service = await openService(
+    stores
+      .replace("['mail', 'reports']", JSON.stringify(names))
+      .replace("'bull'", "'{app}/eu'")
+      .replace("'bullmq/'", "'jobs/'"),
+  );
+  const { connection, redis, client, run, closing } = service;
+  const options = { connection, prefix: '{app}/eu' };
+  for (const name of names) await closing(new Queue(name, options, createRedisBackend)).add('job', {});
+  assert.match(await run(copy), /^copy \{app\}\/eu:images\/resize: 1\/1$/m);
+  assert.match(await run(obliterate), /^check .*: 1\/1$[^]*^obliterated \{app\}\/eu:images\/resize$/m);
+  assert.deepEqual(await redis.keys('*'), []);
+  const backend = quorateBackend({ client, prefix: 'jobs/', timeoutMs });
+  for (const name of names) assert.equal(await closing(new Queue(name, options, backend)).count(), 1);
+});
+
+test('the last step keeps late jobs, and goes on after an interruption', { skip }, async (t) => {
+  await using service = await openService();
+  const { connection, redis, backend, run, closing } = service;
+  const mail = closing(new Queue('mail', { connection }, createRedisBackend));
+  const reports = closing(new bullmq5.Queue('reports', { connection }));
+  await mail.addBulk(['first', 'second'].map((name) => ({ name, data: {} })));
+  await reports.pause();
+  await run(copy);
+  const newReports = closing(new Queue('reports', { connection }, backend));
+  await newReports.upsertJobScheduler('yearly', { pattern: '0 0 1 1 *' });
+
+  await t.test('a job in a paused queue that was empty at the copy', async () => {
+    const late = await reports.add('late', {});
+    await assert.rejects(run(obliterate), /bull:reports has changed on Redis/);
+    assert.deepEqual([await mail.count(), await reports.count()], [2, 1]);
+    await late.remove();
+  });
+
+  await t.test('an interruption within a queue, and a job that arrives while the script runs', async () => {
+    await mail.pause();
+    await mail.remove('1');
+    await assert.rejects(run(obliterate), /bull:mail: .* has changed on Redis/);
+    const adding = obliterate.replace('lastIds.set(queue, null);', "$& await from[1].add('late', {});");
+    await assert.rejects(run(adding, '--skip-check'), /bull:reports has changed on Redis/);
+    assert.deepEqual([await mail.count(), await reports.count()], [0, 1]);
+    await reports.drain();
+  });
+
+  await t.test('an interruption between two queues', async () => {
+    await run(obliterate);
+    assert.deepEqual(await redis.keys('*'), []);
+    assert.equal(await closing(new Queue('mail', { connection }, backend)).count(), 2);
+    assert.equal(await newReports.getJobSchedulersCount(), 1);
+  });
+
+  await t.test('a job that arrives after the script has finished', async () => {
+    await mail.add('late', {});
+    await assert.rejects(run(obliterate), /bull:mail: .* has changed on Redis/);
+    assert.equal(await mail.count(), 1);
+  });
+});
+
+test('the copy of the logins can be repeated only until it has finished', { skip }, async () => {
+  await using service = await openService();
+  const { redis, client, run } = service;
+  const store = new QuorateSessionStore({ client });
+  const get = promisify(store.get.bind(store));
+  const script = copyLogins.replace("'sess:'", "'app[1]:'");
+  assert.match(await run(script), /0.* logins are in Quorate/);
+  await redis.set('app[1]:one', loginOf('ada', null));
+  await redis.set('app[1]:two', 'no JSON');
+  await assert.rejects(run(script), /SyntaxError/);
+  await redis.set('app[1]:two', loginOf('grace', null));
+  assert.match(await run(script), /read 2 logins\n.*2.* logins are in Quorate/);
+  await promisify(store.destroy.bind(store))('one');
+  await assert.rejects(run(script), /Error: The logins are copied already/);
+  assert.deepEqual([await get('one'), Boolean(await get('two'))], [null, true]);
 });
 
 test('logins are copied, also one whose stored date has passed', { skip }, async () => {
@@ -261,11 +374,14 @@ test('without a stop, both workers run their jobs, and ids begin again', { skip 
 
 test('on the way back, a worker drains Quorate, and ids go on in Redis', { skip }, async () => {
   await using service = await openService();
-  const { connection, redis, backend, run, closing } = service;
-  await closing(new Queue('mail', { connection }, backend)).add('left', {});
-  await redis.set('bull:mail:id', 1_000);
+  const { connection, redis, dataDir, backend, run, closing } = service;
+  const mail = closing(new Queue('mail', { connection }, backend));
+  await mail.add('left', {});
+  await (await mail.add('removed', {})).remove();
+  const counters = await new Guide(page).succeeds(`DATA_DIR='${dataDir}'\n${highestId.trim()} --timeout 5m`);
+  await redis.set('bull:mail:id', JSON.parse(counters).id);
   const next = await closing(new Queue('mail', { connection }, createRedisBackend)).add('next', {});
-  assert.equal(next.id, '1001');
+  assert.equal(next.id, '3');
   const output = await run(`
     import { once } from 'node:events';
     import { Worker } from 'bullmq';
