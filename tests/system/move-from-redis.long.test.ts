@@ -156,26 +156,20 @@ test('a service on BullMQ 5 moves its queues', { skip }, async (t) => {
     assert.deepEqual(await states(), ['completed', 'completed']);
   });
 
-  await t.test('the check fails if a producer still adds to Redis', async () => {
+  await t.test('the check and the last step fail if a producer still adds to Redis', async () => {
     await oldMail.add('forgotten', {});
-    await assert.rejects(run(copy), /stop every process that still uses Redis/);
-  });
-
-  await t.test('the last step deletes nothing while Redis has a job that Quorate lacks', async () => {
     const keys = (await redis.keys('*')).sort();
+    await assert.rejects(run(copy), /stop every process that still uses Redis/);
     await assert.rejects(run(obliterate), /bull:mail: .* has changed on Redis/);
     assert.deepEqual((await redis.keys('*')).sort(), keys);
   });
 
-  await t.test(
-    'once that job is moved, obliterating empties Redis, and leaves the jobs on Quorate',
-    async () => {
-      await mail.add('forgotten', {});
-      await run(obliterate, '--skip-check');
-      assert.deepEqual(await redis.keys('bull:*'), []);
-      assert.equal(await mail.getJobState(welcome.id ?? ''), 'completed');
-    },
-  );
+  await t.test('once that job is moved, obliterating empties Redis and keeps the copy', async () => {
+    await mail.add('forgotten', {});
+    await run(obliterate, '--skip-check');
+    assert.deepEqual(await redis.keys('bull:*'), []);
+    assert.equal(await mail.getJobState(welcome.id ?? ''), 'completed');
+  });
 });
 
 test('the list names the queues of every prefix, with each form of a URL', { skip }, async () => {
