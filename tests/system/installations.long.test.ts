@@ -1,12 +1,13 @@
 /** The ways to install and run the package `quorate`, other than the usual one of one-package.long.test.ts. */
 import assert from 'node:assert/strict';
-import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { join } from 'node:path';
+import { basename, delimiter, dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import rootManifest from '../../package.json' with { type: 'json' };
 import { packStaged } from '../../release/stage.ts';
 import { RunningCommand } from '../compatibility/harness/running-command.ts';
 import { runCommand, succeed } from './harness/command.ts';
@@ -24,6 +25,11 @@ const root = join(import.meta.dirname, '../..');
 const directory = await TemporaryDirectory.create();
 const at = (...path: string[]): string => join(directory.path, ...path);
 const steps = new FirstSteps(new Guide('README.md', directory.path).blocks('kill -9 PID', 'count-data'));
+const readmeCommands = new Guide('README.md').block('npm pack');
+const [gitCommand, pnpmSettings] = new Guide('docs/getting-started/install.md').blocks(
+  'git+file',
+  'allowBuilds',
+);
 let file: string;
 let gitUrl: string;
 let packed: InstalledPackage;
@@ -64,10 +70,42 @@ async function checkDocuments(project: string): Promise<void> {
   await checkManual(project);
 }
 
+/** Runs the commands of a page in a new project with `files`. `tool` is the package manager, such as `npm@12.2.3`. */
+async function installAsWritten(
+  tool: string,
+  commands: string,
+  files: Readonly<Record<string, string>> = {},
+): Promise<InstalledPackage> {
+  const project = await mkdtemp(at('project-'));
+  await installInto(at(tool), [tool]);
+  for (const [name, text] of Object.entries({ 'package.json': '{ "private": true }', ...files }))
+    await writeFile(join(project, name), text);
+  const script = commands
+    .replaceAll('/path/to/clone', at('clone'))
+    .replaceAll('VERSION', rootManifest.version);
+  const environment = {
+    PATH: [at(tool, 'node_modules/.bin'), dirname(process.execPath), process.env['PATH']].join(delimiter),
+  };
+  await succeed('bash', ['-ec', script], { directory: project, environment, timeoutMs: 1_200_000 });
+  return { project, command: join(project, 'node_modules/quorate/bin/quorate.js') };
+}
+
+const [oldestNpm, newestNpm] = ['npm@10.9.11', 'npm@12.2.3'];
+
+for (const npm of [oldestNpm, newestNpm]) {
+  test(`the README's commands install the package with ${npm}`, async () => {
+    // The file that another npm has packed must not hide a failure.
+    await rm(at('clone', basename(file)), { force: true });
+    const installed = await installAsWritten(npm, readmeCommands);
+    assert.equal(await steps.runExample(installed, 'node26'), 'hello\n');
+    await checkDocuments(installed.project);
+  });
+}
+
 describe('installed from a git URL', () => {
   let installed: InstalledPackage;
   before(async () => {
-    installed = await installInto(at('git'), [gitUrl]);
+    installed = await installAsWritten(newestNpm, gitCommand);
   });
 
   for (const name of supportedRuntimes) {
@@ -112,7 +150,8 @@ test('npm install -g and npx give the command', async () => {
 
 test('npm install -g of a git URL gives the command', async () => {
   const options = { directory: directory.path, timeoutMs: 1_200_000 };
-  await succeed('npm', ['install', '-g', `--prefix=${at('from-git')}`, '--prefer-offline', gitUrl], options);
+  const flags = ['-g', `--prefix=${at('from-git')}`, '--prefer-offline', '--allow-git=root'];
+  await succeed('npm', ['install', ...flags, gitUrl], options);
   assert.match(
     (await succeed(at('from-git/bin/quorate'), ['--version'], options)).stdout,
     /^\d+\.\d+\.\d+\n$/,
@@ -138,7 +177,7 @@ test('Yarn 1 installs a git URL', async () => {
 });
 
 /** Writes the files of each engine, of a saved and a continuous backup, and of a restore. */
-const yarnProgram = `import { existsSync, readdirSync } from 'node:fs';
+const enginesProgram = `import { existsSync, readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { openMember, restoreMember } from 'quorate';
@@ -160,6 +199,17 @@ for (const engine of ['sqlite', 'segments', 'lmdb', 'memory']) {
 }
 `;
 
+test('pnpm installs the package and a working lmdb with the settings of the page', async () => {
+  const page = await readFile(join(root, 'docs/getting-started/install.md'), 'utf8');
+  const [add = ''] = /pnpm add [^`]+/.exec(page) ?? [];
+  const { project } = await installAsWritten('pnpm@12.26.0', `cp '${file}' .\n${add}`, {
+    'pnpm-workspace.yaml': `${pnpmSettings}storeDir: ${at('pnpm-store')}\nupdateNotifier: false\n`,
+    'program.mjs': enginesProgram,
+  });
+  const { stdout } = await succeed(process.execPath, ['program.mjs'], { directory: project });
+  assert.equal(stdout, 'sqlite\nsegments\nlmdb\nmemory\n');
+});
+
 test("the library and the command work under Yarn 4's Plug'n'Play, where threads run only Yarn's preloads", async () => {
   const tool = await installInto(at('yarn-4'), ['--ignore-scripts', '@yarnpkg/cli-dist@4.19.0']);
   const project = at('with yarn 4');
@@ -167,7 +217,7 @@ test("the library and the command work under Yarn 4's Plug'n'Play, where threads
   const files = {
     'package.json': JSON.stringify({ private: true, dependencies: { quorate: `file:${file}` } }),
     'yarn.lock': '',
-    'program.mjs': yarnProgram,
+    'program.mjs': enginesProgram,
     'preload.mjs': "process.getBuiltinModule('node:fs').appendFileSync('preloads', 'ran\\n');",
   };
   for (const [name, text] of Object.entries(files)) await writeFile(join(project, name), text);

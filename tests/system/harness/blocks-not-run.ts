@@ -3,11 +3,6 @@ const needsRoot = 'needs root; installation.long.test.ts takes the same steps on
 
 /** The blocks of the guides that no test can run: the page, a text in the block, and the reason. */
 export const blocksNotRun = [
-  [
-    'README.md',
-    'npm install',
-    'one-package.long.test.ts and installations.long.test.ts take the same steps with their own paths and ports',
-  ],
   ['deploy/kubernetes/README.md', 'kubectl exec', 'needs a node with a kubelet'],
   ['docs/operating/containers.md', 'compose down', needsDocker],
   ['docs/operating/containers.md', '--profile five', needsDocker],

@@ -206,7 +206,7 @@ const typeScript: readonly Tool[] = ['mts', 'cts'].map((extension) => ({
 
 export type PackageManager = Tool & { readonly project: string };
 
-/** Each installs `../quorate.tgz` without a registry, and so without the optional package lmdb. */
+/** Each installs `../quorate.tgz` without a registry, and so without the optional package lmdb. installations.long.test.ts installs that too. */
 const manifest = {
   private: true,
   dependencies: { quorate: 'file:../quorate.tgz' },
