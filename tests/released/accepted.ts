@@ -552,4 +552,15 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       ],
     },
   },
+  {
+    releases: ['1.0.0'],
+    file: 'method-options.test.ts',
+    kind: 'no-promise',
+    reason: 'A deletion with a `limit` in its range is still refused, but the message gives other advice.',
+    tests: {
+      'a range is refused if a part of it would be lost': [
+        { replace: '/in the options/', with: '/in the options|in batches/' },
+      ],
+    },
+  },
 ];

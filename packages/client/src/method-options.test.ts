@@ -210,7 +210,7 @@ test('a range is refused if a part of it would be lost', async () => {
     [{ from: 'a', end: 'b' }, /mean to/],
     [{ key: 'a', prefix: true }, /got an object with more than one of these forms/],
     [{ prefix: 'a', to: 'b' }, /got an object with more than one of these forms/],
-    [{ prefix: 'a', limit: 1 }, /in the options/],
+    [{ prefix: 'a', previous: true }, /in the options/],
   ] as const) {
     for (const name of ['deleteRange', 'range', 'rangePage', 'count', 'watch']) {
       assert.match((await refusalOf(client, name, wrong)) ?? '', message);
@@ -218,6 +218,11 @@ test('a range is refused if a part of it would be lost', async () => {
     assert.match((await refusalOf(operation, 'deleteRange', wrong)) ?? '', message);
     assert.match((await refusalOf({ compare }, 'compare', wrong, 'version', '=', 1)) ?? '', message);
   }
+  const limited = { prefix: 'a', limit: 1 };
+  for (const name of ['range', 'rangePage', 'count', 'watch'])
+    assert.match((await refusalOf(client, name, limited)) ?? '', /in the options/);
+  for (const owner of [client, operation])
+    assert.match((await refusalOf(owner, 'deleteRange', limited)) ?? '', /in batches/);
   assert.match(
     (await refusalOf(client, 'deleteRange', 'a')) ?? '',
     /^deleteRange\(\) takes .*, got a string/,

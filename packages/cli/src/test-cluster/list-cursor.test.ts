@@ -14,11 +14,29 @@ for (const prefix of ['v/', '']) {
           Array.fromAsync(view.list({ order, after }), ({ key }) => key);
         const all = await keysAfter();
         assert.equal(all.length, prefix === '' ? 6 : 5);
-        for (const [index, key] of all.entries())
+        for (const [index, key] of all.entries()) {
           assert.deepEqual(await keysAfter(key), all.slice(index + 1));
+          const inTransaction = await client.transact((tx) =>
+            Array.fromAsync(view.in(tx).list({ order, after: key }), (entry) => entry.key),
+          );
+          assert.deepEqual(inTransaction, all.slice(index + 1));
+        }
       }
       const [first, ...rest] = await Array.fromAsync(view.list({ after: 'A', limit: 1 }));
       assert.deepEqual([first?.key, rest], ['a', []]);
     });
   });
 }
+
+test("a transaction's list applies the cursor to its own writes too", async () => {
+  await withTestCluster({ members: 1 }, async ({ client }) => {
+    const view = client.values('v/');
+    for (const key of ['b', 'd', 'f']) await view.put(key, 1);
+    const keys = await client.transact(async (tx) => {
+      for (const key of ['a', 'c']) await view.in(tx).put(key, 1);
+      view.in(tx).delete('d');
+      return Array.fromAsync(view.in(tx).list({ after: 'b', limit: 2 }), ({ key }) => key);
+    });
+    assert.deepEqual(keys, ['c', 'f']);
+  });
+});
