@@ -221,6 +221,16 @@ async function serve(store: session.Store, handler: Handler): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
+test('a change of a session survives concurrent saves that change nothing', async () => {
+  const { store, get, set } = open();
+  const compareAndSet = promisify(store.compareAndSet.bind(store));
+  const dataOf = (visits: number) =>
+    ({ cookie: cookieFor(hourMs), visits, __fastifySessionMetadata: { generation: 'one' } }) as Visit;
+  await set('a', dataOf(0));
+  await Promise.all([0, 0, 1, 0, 0].map(async (visits) => compareAndSet('a', 'one', dataOf(visits))));
+  assert.equal((await get('a'))?.visits, 1);
+});
+
 test('concurrent saves of one session share a write, and those of an old generation fail', async () => {
   const { store, prefix, get, set } = open();
   const compareAndSet = promisify(store.compareAndSet.bind(store));

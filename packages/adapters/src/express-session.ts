@@ -154,7 +154,7 @@ export class QuorateSessionStore extends session.Store {
     throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' });
   }
 
-  /** Returns whether each save found its generation. Each replaces the whole session, so only the last is written. */
+  /** Returns whether each save found its generation. Each replaces the whole session, so only one is written. */
   async #saveAll(saves: readonly Save[]): Promise<boolean[]> {
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
       const stored = await this.#read((saves[0] as Save).item.sid);
@@ -165,7 +165,9 @@ export class QuorateSessionStore extends session.Store {
         current = generationOf(item);
         return true;
       });
-      const item = saves[areAccepted.lastIndexOf(true)]?.item;
+      const items = saves.filter((_, index) => areAccepted[index]).map((save) => save.item);
+      // Fastify also saves a session that a request has not changed. Such a save must not undo a concurrent change.
+      const item = items.findLast((each) => !haveSameContent(parse(stored), parse(each))) ?? items.at(-1);
       // The parallel requests of a page all prolong its session. One write is enough.
       if (item === undefined || (attempt > 1 && isSameSave(parse(stored), parse(item)))) return areAccepted;
       if ((await this.#space.putIf(stored.revision, item)) !== null) return areAccepted;
@@ -237,10 +239,13 @@ function generationOf({ sid, text }: Pick<StoredSession, 'sid' | 'text'>): strin
 /** Whether two sessions differ only in their dates, by less than a second. */
 function isSameSave(one: SessionData, other: SessionData): boolean {
   const isSameDate = Math.abs((expiryOf(one) || 0) - (expiryOf(other) || 0)) < 1_000;
+  return isSameDate && haveSameContent(one, other);
+}
+
+/** Ignores the cookie's date. */
+function haveSameContent(one: SessionData, other: SessionData): boolean {
   return (
-    isSameDate &&
-    haveSameCookie(one, other) &&
-    isDeepStrictEqual({ ...one, cookie: null }, { ...other, cookie: null })
+    haveSameCookie(one, other) && isDeepStrictEqual({ ...one, cookie: null }, { ...other, cookie: null })
   );
 }
 
