@@ -47,14 +47,18 @@ test('a deletion refuses an option that would narrow it, wherever the option sta
       for (const call of [[{ prefix }, { [name]: value }], [query], [query, query], [query, { ...query }]])
         await assert.rejects(remove(...call), refusal);
     }
-    const misspelt = { from: 'a/', end: 'a/2' };
+    for (const query of [
+      { from: 'a/', end: 'a/2' },
+      { prefix, lt: 'a/2' },
+      { from: 'a/', startsWith: 'a/' },
+    ])
+      await assert.rejects(remove(query, query), { code: 'invalid-argument', message: /did you mean/ });
     const mixed = { prefix, from: 'a/2' };
     for (const call of [
       [{ prefix }, { from: 'a/2' }],
       [{ from: 'a/' }, { to: 'a/2' }],
       [{ from: 'a/', to: 'b' }, { to: 'a/2' }],
       [mixed, mixed],
-      [misspelt, misspelt],
     ])
       await assert.rejects(remove(...call), {
         code: 'invalid-argument',

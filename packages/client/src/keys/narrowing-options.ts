@@ -7,7 +7,7 @@ import { isBytes } from '@quorate/protocol/internal/realms';
 import { toBytes } from '../bytes.ts';
 import { isGiven, isOptions } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
-import { endSpellings, type KeyRange, nextKey } from './key-range.ts';
+import { boundNames, checkRange, type KeyRange, nextKey } from './key-range.ts';
 
 /** The options that narrow a read, each with its value that narrows nothing. */
 const narrowingOptions: readonly (readonly [name: string, neutral?: number])[] = [
@@ -40,11 +40,10 @@ export function checkDeletion(where: string, range: KeyRange, options: unknown):
     const bound = fieldOf(options, name);
     if (isGiven(bound) && !isSameKey(bound, bounds[name])) throw refusal(where, name, inRange);
   }
-  if (!('from' in bounds) || bounds['to'] !== undefined) return;
-  // `checkRangeCall` skips an object that is both arguments, so another library's name for `to` would leave the end open.
-  const end = Object.is(range, options) ? endSpellings.find((name) => isGiven(bounds[name])) : undefined;
-  if (end !== undefined) throw refusal(where, end, inRange);
-  if (hasWarnedOfOpenEnd || !('to' in bounds)) return;
+  // `checkRangeCall` skips an object that is both arguments, so it would ignore a bound such as `end`.
+  if (Object.is(range, options))
+    checkRange(where, Object.fromEntries(boundNames.map((name) => [name, fieldOf(range, name)])) as KeyRange);
+  if (hasWarnedOfOpenEnd || !('to' in bounds) || bounds['to'] !== undefined) return;
   hasWarnedOfOpenEnd = true;
   process.emitWarning(
     `${where} got a range whose \`to\` is undefined, so it deletes up to the last key of the store or namespace. ` +

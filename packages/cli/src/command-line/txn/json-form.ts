@@ -97,10 +97,18 @@ function toOperation(value: unknown, path: string): Operation {
     case 'get':
       return operation.range(toRange(fields['get'], inner));
     case 'delete':
-      return operation.deleteRange(toRange(fields['delete'], inner));
+      return operation.deleteRange(toDeletedRange(fields['delete'], inner));
     default:
       return operation.transaction(toPlan(fields['txn'], inner));
   }
+}
+
+/** Refuses a mixture of forms, because the ignored fields would have narrowed the deletion. */
+function toDeletedRange(value: unknown, path: string): KeyRange {
+  const { key, prefix, from, to } = toFields(value, path, ['key', 'prefix', 'from', 'to']);
+  if ([key, prefix, from ?? to].filter((form) => form !== undefined).length > 1)
+    throw usageError(`${path} must have only one of key, prefix, and from with to`);
+  return toRange(value, path);
 }
 
 function toRange(value: unknown, path: string): KeyRange {

@@ -117,6 +117,8 @@ test('an error in the JSON form names the field', () => {
     ['{"then":[{"put":{"key":"a","value":"b"},"get":{}}]}', /^then\[0\] must have one of/],
     ['{"if":[{"key":"a","compare":"size","is":"=","to":1}]}', /^if\[0\]\.compare must be value/],
     ['{"if":[{"key":"a","compare":"version","is":"~","to":1}]}', /^not a comparison: "~"/],
+    ['{"then":[{"delete":{"prefix":"a","from":"a1"}}]}', /^then\[0\]\.delete must have only one of/],
+    ['{"then":[{"delete":{"key":"a","from":"a"}}]}', /^then\[0\]\.delete must have only one of/],
     ['{"then":[{"txn":{"then":[{"get":5}]}}]}', /^then\[0\]\.get must be an object$/],
   ] as const) {
     assert.throws(() => parseTransactionJson(text), { exitCode: 2, message }, text);
