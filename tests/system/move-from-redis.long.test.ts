@@ -286,6 +286,16 @@ test('the last step keeps late jobs, and goes on after an interruption', { skip 
   });
 });
 
+test('the last step notices a queue that a forgotten process has emptied', { skip }, async () => {
+  await using service = await openService();
+  const { connection, run, closing } = service;
+  const mail = closing(new Queue('mail', { connection }, createRedisBackend));
+  const job = await mail.add('job', {});
+  await run(copy);
+  await job.remove();
+  await assert.rejects(run(obliterate), /bull:mail: .* has changed on Redis/);
+});
+
 test('the copy of the logins can be repeated only until it has finished', { skip }, async () => {
   await using service = await openService();
   const { redis, client, run } = service;
