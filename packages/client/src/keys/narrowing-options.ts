@@ -15,9 +15,9 @@ const narrowingOptions: readonly (readonly [name: string, neutral?: number])[] =
   ['after'],
   ['revision', 0],
   ['minModRevision', 0],
-  ['maxModRevision'],
+  ['maxModRevision', Infinity],
   ['minCreateRevision', 0],
-  ['maxCreateRevision'],
+  ['maxCreateRevision', Infinity],
 ];
 
 const inBatches =
