@@ -2,7 +2,7 @@ import { type FastWrite, kvService } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { PreparedCall, UnaryCall } from '../calls/prepared-call.ts';
-import { defer } from '../clock.ts';
+import { sendSoon } from '../clock.ts';
 import { type Path, PathChoice, Sample } from './path-choice.ts';
 import { putCall } from './put-batch.ts';
 import type { PutBatcher } from './put-batcher.ts';
@@ -93,7 +93,7 @@ export class FastWriter {
       const voters = this.#voters.ready();
       if (voters === null) return caller.begin(call, () => undefined);
       this.#batch = new RecordBatch(caller, this.#voters, voters, id.session);
-      defer(caller.settings.clock, () => this.#send());
+      sendSoon(caller.settings.clock, () => this.#send());
     }
     return this.#batch.add(call, id, this.#nextTimestamp());
   }

@@ -11,7 +11,7 @@ import { asBuffer } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { PreparedCall, timeLimitOf, type UnaryCall } from '../calls/prepared-call.ts';
-import { defer } from '../clock.ts';
+import { sendSoon } from '../clock.ts';
 import type { Route } from '../endpoints/endpoint-set.ts';
 import { Delivery } from '../endpoints/race.ts';
 import { KeyValue } from '../keys/key-value.ts';
@@ -111,7 +111,7 @@ export class GetBatcher {
     };
     // A member in this thread could commit a later write before the event loop returns here, and the gets would see it.
     if (route.connection.isLocal) void Promise.resolve().then(end);
-    else defer(this.#caller.settings.clock, end);
+    else sendSoon(this.#caller.settings.clock, end);
   }
 
   /** Whether a batch can be sent now. Only an ordinary call can wait for a connection or a login. */

@@ -6,6 +6,7 @@ import {
   type RecordResponse,
 } from '@quorate/protocol/internal';
 import type { Caller } from '../calls/caller.ts';
+import { setAnswerTimer } from '../clock.ts';
 import type { ClientSession, WriteId } from '../sessions/client-session.ts';
 import type { PreparedCall } from '../calls/prepared-call.ts';
 import { QuorateError } from '../quorate-error.ts';
@@ -99,7 +100,7 @@ export class RecordBatch implements RecordListener {
     this.lateAtMs = this.#sentMs + patienceMs;
     // Keep half of the remaining time for the fallback to the leader.
     const waitMs = Math.min(patienceMs, (this.#deadlineMs - this.#sentMs) / 2);
-    this.#cancelTimer = clock.setTimer(waitMs, () => this.#giveUp());
+    this.#cancelTimer = setAnswerTimer(clock, waitMs, () => this.#giveUp());
     for (const stream of streams) stream.send(request, this);
   }
 

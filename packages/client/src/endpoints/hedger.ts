@@ -1,4 +1,5 @@
 import { authService, operationsService } from '@quorate/protocol/internal';
+import { setAnswerTimer } from '../clock.ts';
 import { rejected } from '../quorate-error.ts';
 import type { UnaryResult } from '../transport/connection.ts';
 import type { TransportFailure } from '../transport/transport-failure.ts';
@@ -146,7 +147,7 @@ export class Hedger {
 
   #setTimer(): void {
     if (this.#isClosed) return;
-    this.#cancelTimer = this.#sender.settings.clock.setTimer(tickMs, () => this.#onTick());
+    this.#cancelTimer = setAnswerTimer(this.#sender.settings.clock, tickMs, () => this.#onTick());
   }
 
   #onTick(): void {

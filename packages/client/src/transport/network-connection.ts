@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
-import { clearTimeout, setTimeout } from 'node:timers';
 import { watchService } from '@quorate/protocol/internal';
 import { backoffDelayMs, type BackoffPolicy } from '../backoff.ts';
+import { setAnswerTimer, systemClock } from '../clock.ts';
 import type { Endpoint } from './endpoint.ts';
 import {
   type Connection,
@@ -139,12 +139,12 @@ function settlesWithin(
 ): Promise<boolean> {
   return new Promise((resolve) => {
     const finish = (isSettled: boolean): void => {
-      clearTimeout(timer);
+      cancelTimer();
       signal?.removeEventListener('abort', giveUp);
       resolve(isSettled);
     };
     const giveUp = (): void => finish(false);
-    const timer = setTimeout(giveUp, timeoutMs);
+    const cancelTimer = setAnswerTimer(systemClock, timeoutMs, giveUp);
     signal?.addEventListener('abort', giveUp);
     void settled.then(() => finish(true));
   });

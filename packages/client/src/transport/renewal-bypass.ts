@@ -1,4 +1,4 @@
-import { clearTimeout, setTimeout } from 'node:timers';
+import { setAnswerTimer, systemClock } from '../clock.ts';
 import type { UnaryAttempt, UnaryResult } from './connection.ts';
 import type { Http2Connection } from './http2-connection.ts';
 
@@ -45,11 +45,12 @@ export class RenewalBypass {
         if (result?.ok === true) resolve(result);
       }, reject);
     };
-    const timer = setTimeout(copy, Math.min(attempt.timeoutMs * overduePart, overdueMaxMs));
+    const overdueMs = Math.min(attempt.timeoutMs * overduePart, overdueMaxMs);
+    const cancelTimer = setAnswerTimer(systemClock, overdueMs, copy);
     try {
       return await promise;
     } finally {
-      clearTimeout(timer);
+      cancelTimer();
       if (isCopied && (this.#copies -= 1) === 0) this.#disconnect();
     }
   }

@@ -1,6 +1,7 @@
 import { nextTick } from 'node:process';
 import type { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers';
+import { sendQueue } from '../send-queue.ts';
 import { type FieldList, HeaderEncoder } from './header-encoder.ts';
 import {
   type ErrorCode,
@@ -34,17 +35,19 @@ export const messageHeadBytes = 5;
 /**
  * Writes frames. Those of one iteration of the event loop leave together, in one system call: they are written one behind
  * the other into a slab of memory, so that a frame costs no buffer of its own. After a long message, or the last
- * answer that the peer waits for, they leave earlier.
+ * answer that the peer waits for, they leave earlier. A client's frames leave with the next run of the `SendQueue`.
  */
 export class FrameWriter {
   readonly #stream: Duplex;
+  readonly #isClient: boolean;
   readonly #encoder = new HeaderEncoder();
   #slab: Buffer | null = null;
   #end = 0;
   #isScheduled = false;
   #isPrompt = false;
 
-  constructor(stream: Duplex) {
+  constructor(stream: Duplex, isClient = false) {
+    this.#isClient = isClient;
     this.#stream = stream;
   }
 
@@ -210,7 +213,8 @@ export class FrameWriter {
     if (this.#end + bytes > slabBytes) this.flush();
     if (!this.#isScheduled) {
       this.#isScheduled = true;
-      setImmediate(this.#flushIteration);
+      if (this.#isClient) sendQueue.addFlush(this.#flushIteration);
+      else setImmediate(this.#flushIteration);
     }
     this.#slab ??= freeSlabs.pop() ?? Buffer.allocUnsafeSlow(slabBytes);
     return this.#slab;

@@ -111,6 +111,7 @@ for (const [what, code, ...frames] of violations) {
   test(`${what} ends the connection`, async () => {
     const server = await RawServer.greeting();
     const answered = server.client.call(method, [], 1_000).ask(Buffer.from('question'));
+    await server.until(() => server.received(frameType.data).length > 0);
     for (const frame of frames) server.send(...frame);
     const answer = await answered;
     assert.equal(answer.ok, false);

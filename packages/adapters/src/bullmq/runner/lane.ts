@@ -1,5 +1,6 @@
-import { setImmediate as immediate, setTimeout as sleep } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type QuorateClient, QuorateError } from '@quorate/client';
+import { SendQueue } from '@quorate/client/internal';
 import type { QueueKeys } from '../store/layout.ts';
 import { batchWeightMax, type QueueOperation, weightOf } from '../store/queue-transaction.ts';
 import { type Attempt, type Batch, commitBatch, type LaneMemory } from './commit.ts';
@@ -77,7 +78,8 @@ export class Lane {
 
   async #drain(): Promise<void> {
     // Calls that are made in reaction to the last results join the next batch.
-    for (await nextIteration(); this.#head < this.#pending.length; await nextIteration()) {
+    const { client } = this.#options;
+    for (await nextSend(client); this.#head < this.#pending.length; await nextSend(client)) {
       const calls = this.#nextCalls();
       if (calls.length === 0) continue;
       const submitted = this.#submitted;
@@ -203,7 +205,13 @@ const refusalsOfOne: ReadonlySet<string> = new Set([
   'invalid-argument',
 ]);
 
-/** The test cluster does not simulate `setImmediate`, so much simulated time could pass before it fires. */
-async function nextIteration(): Promise<void> {
-  await Promise.race([immediate(), sleep(1)]);
+/** Each client's lanes have a queue of their own, because each process of the test cluster has its own time. */
+const sendQueues = new WeakMap<QuorateClient, SendQueue>();
+
+/** Resolves when the calls that a program starts together are complete. */
+async function nextSend(client: QuorateClient): Promise<void> {
+  const queue = sendQueues.get(client) ?? new SendQueue(() => performance.now());
+  sendQueues.set(client, queue);
+  // The test cluster does not simulate `setImmediate`, so much simulated time could pass before it fires.
+  await Promise.race([new Promise<void>((resolve) => queue.add(resolve)), sleep(1)]);
 }

@@ -1,5 +1,7 @@
+import { setImmediate } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CallOptions, QuorateError, type QuorateErrorCode } from '@quorate/client';
+import { lateTimerMs } from '@quorate/client/internal';
 
 /** The pause before a worker repeats a request. The client has already retried it until its timeout. */
 const retryPauseMs = 200;
@@ -72,7 +74,13 @@ export async function withinTime<Result>(
   { totalMs, requestMs }: ProducerTimeouts,
   requests: (callOptions: CallOptions & { readonly signal: AbortSignal }) => Promise<Result>,
 ): Promise<Result> {
-  const signal = AbortSignal.timeout(totalMs);
+  const timeout = new AbortController();
+  const { signal } = timeout;
+  const [timer, dueMs] = [AbortSignal.timeout(totalMs), performance.now() + totalMs];
+  const abort = (): void => timeout.abort(timer.reason);
+  // As in the client, a late timer lets the loop poll once, because the answer may have arrived during a block.
+  const onTimer = (): unknown => (performance.now() - dueMs > lateTimerMs ? setImmediate(abort) : abort());
+  timer.addEventListener('abort', onTimer);
   try {
     return await requests(requestMs === null ? { signal } : { signal, timeoutMs: requestMs });
   } catch (error) {
@@ -84,6 +92,8 @@ export async function withinTime<Result>(
       cause: error,
       ...(hint !== null && error.outcome === 'none' && { hint }),
     });
+  } finally {
+    timer.removeEventListener('abort', onTimer);
   }
 }
 
