@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { Renewals } from './renewals.ts';
 
-const lockDuration = 30_000;
+const lockDuration = 10_000;
 
 /** Renewals that each end `latencyMs` after their start, on a clock that only they advance. */
-function start(context: TestContext) {
+function start(context: TestContext, settings = { lockDuration }) {
   const state = { nowMs: 0, latencyMs: 0, writes: 0 };
   context.mock.method(performance, 'now', () => state.nowMs);
   const renew = async (): Promise<boolean[]> => {
@@ -15,29 +15,42 @@ function start(context: TestContext) {
     state.nowMs = Math.max(state.nowMs, endMs);
     return [true];
   };
-  const renewals = new Renewals({ renew }, { lockDuration }, AbortSignal.abort());
-  const extend = async () => renewals.extend(['1'], ['token'], lockDuration);
+  const renewals = new Renewals({ renew }, settings, AbortSignal.abort());
+  const extend = async () => renewals.extend(['1'], ['token'], settings.lockDuration);
   return { state, renewals, extend };
 }
 
 test('slow renewals in a row stretch the claims, but two that meet one outage do not', async (context) => {
   const { state, renewals, extend } = start(context);
-  state.latencyMs = 10_000;
+  state.latencyMs = 1_000;
   await Promise.all([extend(), extend()]);
   assert.equal(renewals.claimMs, lockDuration);
   await extend();
-  assert.equal(renewals.claimMs, 240_000);
+  assert.equal(renewals.claimMs, 24_000);
   await renewals.add('1', { token: 'token', lockDuration, sinceMs: state.nowMs }, true);
   assert.equal(renewals.claimMs, lockDuration, 'a quick claim ends the stretching');
+});
+
+test("however slow the renewals are, no claim is stretched beyond BullMQ's default", async (context) => {
+  for (const [given, claimMs] of [
+    [2_000, 30_000],
+    [30_000, 30_000],
+    [60_000, 60_000],
+  ]) {
+    const { state, renewals, extend } = start(context, { lockDuration: given });
+    state.latencyMs = 10_000;
+    for (let count = 0; count < 3; count += 1) await extend();
+    assert.equal(renewals.claimMs, claimMs);
+  }
 });
 
 test('a stretched claim skips a renewal only while it outlasts that renewal', async (context) => {
   const { state, renewals, extend } = start(context);
   await renewals.add('1', { token: 'token', lockDuration, sinceMs: 0 }, true);
-  state.latencyMs = 1_500;
+  state.latencyMs = 500;
   for (let count = 0; count < 4; count += 1) await extend();
-  assert.deepEqual([renewals.claimMs, state.writes], [36_000, 3]);
-  state.nowMs += 5_000;
+  assert.deepEqual([renewals.claimMs, state.writes], [12_000, 3]);
+  state.nowMs += 2_000;
   await extend();
   assert.equal(state.writes, 4);
 });

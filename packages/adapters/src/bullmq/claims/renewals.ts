@@ -17,8 +17,10 @@ const conflictingLocksMax = 10;
  * slow, as in a process that computes, a claim lasts this many times as long as a renewal takes. Several commits then fit between two renewals.
  */
 const renewalsPerClaim = 24;
-const slowRenewalMs = 250;
-const stretchedMaxMs = 600_000;
+const slowRenewalMs = 100;
+const defaultLockDurationMs = 30_000;
+/** A dead worker's jobs wait for its claims to end, so only a `lockDuration` below BullMQ's default is ever stretched. */
+const stretchedMaxMs = defaultLockDurationMs;
 
 /** Renews claims, and resolves to whether each is still held. */
 export type Renewer = { renew(renewals: readonly Renewal[]): Promise<boolean[]> };
@@ -85,7 +87,7 @@ export class Renewals {
   }
 
   get lockDuration(): number {
-    return this.#settings.lockDuration ?? 30_000;
+    return this.#settings.lockDuration ?? defaultLockDurationMs;
   }
 
   /** For how long the worker claims and renews jobs now. */
@@ -223,16 +225,15 @@ export class Renewals {
   }
 
   #due(): Wish[] {
-    const { lockDuration, claimMs } = this;
+    const { lockDuration } = this;
     const [holdUp] = this.#holdUps;
     const heldUpMs = holdUp === undefined ? 0 : performance.now() - holdUp.sinceMs;
     const wantsAll = this.#followsLateCall || heldUpMs > lockDuration / 8;
     const wanted = [...this.#claims.values()].filter(({ id, number, end }) =>
       end === null ? wantsAll || (holdUp !== undefined && number > this.#started) : this.isEnding(id),
     );
-    const late = wanted.filter((claim) => this.#isLate(claim));
-    // Claims that were lengthened for a slow worker are renewed together, so that only one of its commits conflicts.
-    const due = late.length > 0 && claimMs > lockDuration ? wanted : late;
+    // A renewal makes the worker's own commit for that job conflict. If all are renewed together, only one commit does.
+    const due = wanted.some((claim) => this.#isLate(claim)) ? wanted : [];
     return due.map(({ id, token }) => ({ id, token, keepsLater: true }));
   }
 
