@@ -17,10 +17,12 @@ export async function waitForJob(
   { client, keys, callOptions: { signal } }: QueueReader,
   timeoutMs: number,
 ): Promise<WakeUp | null> {
+  // The wait ends where the read's range ends, even if the process has blocked or the clock has jumped meanwhile.
+  const endsAt = Date.now() + timeoutMs;
   // The member counts all keys of a range, so leave out the jobs that are due after this wait.
   const soon = {
     from: keys.index('delayed'),
-    to: keys.index('delayed') + digits(Date.now() + timeoutMs + 1),
+    to: keys.index('delayed') + digits(endsAt + 1),
   };
   const whole = (['waiting', 'prioritized', 'active'] as const).map((state) => ({
     prefix: keys.index(state),
@@ -38,6 +40,7 @@ export async function waitForJob(
   const firstDelayed = delayed?.items[0]?.keyText();
   const waitMs = Math.min(
     timeoutMs,
+    Math.max(1, endsAt - Date.now()),
     firstDelayed === undefined ? Infinity : numberIn(firstDelayed) - Date.now(),
   );
   if (waitMs <= 0) return now;
