@@ -127,7 +127,10 @@ export type ProposalsRefused = Envelope & {
   readonly reason: RefusalReason;
 };
 
-/** A follower asks the leader for a read index (dissertation, section 6.4). */
+/**
+ * A follower asks the leader for a read index (dissertation, section 6.4). The leader may count the request as the
+ * follower's confirmation of its term, so the answer serves only reads that began before the request was made.
+ */
 export type ForwardedRead = Envelope & { readonly type: 'forwarded-read'; readonly id: number };
 export type ForwardedReadResponse = Envelope & {
   readonly type: 'forwarded-read-response';
