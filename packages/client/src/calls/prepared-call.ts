@@ -44,6 +44,8 @@ export type UnaryCall<Request, Response> = {
    * `conflict`.
    */
   readonly readIn?: Timeline | undefined;
+  /** Counts each time that the request is sent, also as a hedged copy. */
+  readonly attempts?: { count: number } | undefined;
 };
 
 /** A call's deadline on the client's clock, and the timeout from which the deadline was computed. */
@@ -111,10 +113,11 @@ export class PreparedCall<Response extends object = object, Request extends obje
   readonly #method: UnaryMethod<Request, Response>;
   readonly #kind: CallKind;
   readonly #operation: OperationMethod | null;
+  readonly #attempts: { count: number } | undefined;
 
   /** `body` is the request if it is encoded already. Throws `request-too-large`. */
   constructor(
-    { method, request, kind, to, operation, readIn }: UnaryCall<Request, Response>,
+    { method, request, kind, to, operation, readIn, attempts }: UnaryCall<Request, Response>,
     { deadlineMs, timeoutMs, trace }: TimeLimit,
     signal: AbortSignal | undefined,
     requestMaxBytes: number,
@@ -132,6 +135,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
     this.readIn = readIn;
     this.#method = method;
     this.#kind = kind;
+    this.#attempts = attempts;
     this.#operation = operation ?? operationMethodOf(method.path, request);
     this.isOperation = this.#operation !== null;
     this.isForAnyCluster = typeof to !== 'string' && !this.isOperation;
@@ -206,6 +210,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
    */
   attempt(nowMs: number, endpoints: number, order: WriteOrder): UnaryAttempt {
     const { ticket, writeId } = this;
+    if (this.#attempts !== undefined) this.#attempts.count += 1;
     const stamp = writeId?.stamp(ticket === null ? undefined : order.predecessors(ticket, writeId)) ?? null;
     const isLast = typeof this.to !== 'string' || endpoints === 1 || this.kind === 'write';
     const timeoutMs = attemptTimeoutMs(this.deadlineMs - nowMs, isLast);

@@ -110,7 +110,7 @@ export class Transaction {
  */
 export function sendTransaction(
   caller: Caller,
-  call: Pick<UnaryCall<TxnRequest, TxnResponse>, 'request' | 'kind' | 'readIn'>,
+  call: Pick<UnaryCall<TxnRequest, TxnResponse>, 'request' | 'kind' | 'readIn' | 'attempts'>,
   options: CallOptions,
   held?: Comparison,
 ): Promise<TransactionResult> {
