@@ -4,6 +4,7 @@ import {
   Compare_CompareResult as Result,
   Compare_CompareTarget as Target,
   RangeRequest_SortOrder as SortOrder,
+  RangeRequest_SortTarget as SortTarget,
   type RangeResponse,
   TxnRequest,
 } from '@quorate/protocol';
@@ -59,6 +60,19 @@ describe('a read in slices', () => {
         [heldBytes, pauses],
       );
     }
+  });
+
+  test('takes one slice for the newest keys, while a command sorts all keys', () => {
+    const newest = { limit: 2, sortTarget: SortTarget.CREATE, sortOrder: SortOrder.DESCEND };
+    const txn = TxnRequest.create({ success: [operation.range('k', 'l', newest)] });
+    assert.equal(reads.transaction(txn).next().done, true);
+    const weighing = reads.weigh({ $case: 'txn', txn });
+    assert(weighing !== null);
+    // The memory and the pauses are those of release 1.0.0, with which members must agree.
+    assert.deepEqual(
+      readAround(weighing, () => undefined),
+      [786, 32],
+    );
   });
 
   test('sees and returns one revision in spite of writes in its pauses', () => {
@@ -136,6 +150,21 @@ test('is refused before its answer takes too much memory', () => {
   const everything = Array.from({ length: 100 }, () => operation.range('a', 'z'));
   const request = TxnRequest.create({ success: everything });
   assertRefused(() => readAtOnce(driver.store.reads.transaction(request)), 'answer-too-large');
+});
+
+test('a read of the oldest key is refused at the same memory as a sort', () => {
+  const oldest = { ...all, limit: 1, sortTarget: SortTarget.CREATE };
+  const small = StoreDriver.withOptions({ readsMaxBytes: 10_000 });
+  for (let each = 0; each < 100; each += 1) small.put(`k${each}`);
+  assertRefused(() => readAtOnce(small.store.reads.range(oldest)), 'answer-too-large');
+
+  // An answer may have 4,800,000 bytes. A candidate counts 128, and an entry 256 besides its key and value.
+  const driver = StoreDriver.withOptions({ readsMaxBytes: 6_000_000 });
+  const valueMaxBytes = 4_800_000 - 128 - 256 - 1;
+  driver.put('k', 'v'.repeat(valueMaxBytes));
+  assert.equal(readAtOnce(driver.store.reads.range(oldest)).kvs.length, 1);
+  driver.put('k', 'v'.repeat(valueMaxBytes + 1));
+  assertRefused(() => readAtOnce(driver.store.reads.range(oldest)), 'answer-too-large');
 });
 
 test('also pauses between the single keys of a transaction', () => {

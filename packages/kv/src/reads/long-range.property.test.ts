@@ -1,12 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CompactionRequest, RangeRequest_SortOrder as SortOrder, TxnRequest } from '@quorate/protocol';
+import {
+  CompactionRequest,
+  RangeRequest_SortOrder as SortOrder,
+  RangeRequest_SortTarget as SortTarget,
+  TxnRequest,
+  type TxnResponse,
+} from '@quorate/protocol';
 import fc from 'fast-check';
 import type { CommandBody } from '../commands/command.ts';
 import { MemoryIndexFile } from '../engine/index-file.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
-import type { SlicedRead } from '../sliced-read.ts';
+import { readAtOnce, type SlicedRead } from '../sliced-read.ts';
 import { Store } from '../store.ts';
+import { assertRefused } from '../testing/assert-refused.ts';
 import { ModelStore } from '../testing/model/model-store.ts';
 import { toStoreResult } from '../testing/model/store-protocol.ts';
 import { deleteRequest, operation, rangeRequest, StoreDriver } from '../testing/store-driver.ts';
@@ -94,4 +101,67 @@ test('ranges over several blocks agree with the model in both directions, whatev
     { numRuns: runs },
   );
   assert(pauses > 0, 'some reads paused');
+});
+
+/** A slice visits about 33,000 rows, so a transaction that reads these keys four times pauses within its last range. */
+const manyKeys = 10_000;
+
+const sortedReads = fc.record({
+  age: fc.constantFrom(0, 0, 1, 3),
+  isCompacting: fc.constantFrom(false, false, false, true),
+  meanwhile: writes,
+  fields: fc.record({
+    sortTarget: fc.constantFrom(SortTarget.CREATE, SortTarget.MOD, SortTarget.VERSION),
+    sortOrder: fc.constantFrom(SortOrder.NONE, SortOrder.ASCEND, SortOrder.DESCEND, SortOrder.DESCEND),
+    limit: fc.constantFrom(1, 2, 2, 8, 8, 9),
+    minModRevision: fc.constantFrom(0, 0, 5),
+    maxCreateRevision: fc.constantFrom(0, 0, 0, 8),
+    keysOnly: fc.boolean(),
+  }),
+});
+
+test('the first keys by revision or version agree with the model on both paths, whatever happens in a pause', () => {
+  const [driver, model] = [StoreDriver.withOptions({ transactionMaxOperations: 1000 }), new ModelStore()];
+  const execute = (body: CommandBody): void => {
+    driver.execute(body);
+    model.execute(body);
+  };
+  const compact = (revision: number): void => {
+    if (revision > model.compactedRevision)
+      execute({ $case: 'compaction', compaction: CompactionRequest.create({ revision }) });
+  };
+  for (let first = 0; first < 10; first++) execute(puts(first, manyKeys / 10, 10));
+  fc.assert(
+    fc.property(sortedReads, ({ age, isCompacting, meanwhile, fields }) => {
+      // The newest keys come first in the range and have the last rows. They move when the deleted keys are removed.
+      execute(puts(-model.revision * 10, 4, 1));
+      execute({ $case: 'deleteRange', deleteRange: deleteRequest('-', '.') });
+      execute(puts(-model.revision * 10, 4, 1));
+      compact(model.revision);
+      for (let each = 0; each < age; each++) execute(puts(each, 40, 241));
+      const options = { ...fields, revision: age === 0 ? 0 : model.revision - age };
+      const range = operation.range('-', '\0', options);
+      const assertAnswers = ({ responses }: TxnResponse, expected: unknown): void => {
+        for (const { response } of responses) {
+          assert(response?.$case === 'responseRange');
+          assert.deepEqual(toStoreResult({ $case: 'range', range: response.responseRange }), expected);
+        }
+      };
+      const request = rangeRequest('-', '\0', options);
+      const before = model.range(request);
+      // A command always sorts.
+      assertAnswers(driver.txn({ success: [range] }), before);
+
+      const read = driver.store.reads.transaction(TxnRequest.create({ success: Array(4).fill(range) }));
+      assert.equal(read.next().done, false, 'the read pauses');
+      execute(meanwhile);
+      execute(puts(manyKeys - 20, 40, 1));
+      if (isCompacting) compact(model.revision);
+      driver.store.removeCompacted(Infinity);
+      if (isCompacting && age > 0) assertRefused(() => readAtOnce(read), 'compacted');
+      else assertAnswers(readAtOnce(read), isCompacting ? model.range(request) : before);
+    }),
+    // The runs share the store, which is costly to fill, so a failure cannot be shrunk.
+    { numRuns: 4 * runs, endOnFailure: true },
+  );
 });
