@@ -23,6 +23,7 @@ import { LeaderCompleteness } from './leader-completeness.ts';
 import { LogMatching } from './log-matching.ts';
 import { Monotonicity } from './monotonicity.ts';
 import { OneVotePerTerm } from './one-vote-per-term.ts';
+import { ReadIndex } from './read-index.ts';
 import { ReadLease } from './read-lease.ts';
 import { RevisionOrder } from './revision-order.ts';
 import { StateDigest } from './state-digest.ts';
@@ -196,6 +197,36 @@ describe('each checker finds its violation, and nothing else', () => {
     checker.messageSent({ type: 'vote-response', from: n1.id, to: n2.id, term: toTerm(5), granted: true });
     checker.coreRestored(n1, coreOf(0, [], 1));
     assert.equal(found[0]?.property, 'monotonicity');
+  });
+
+  test('read index: an index below what any member had committed when the read began', () => {
+    const { found, report } = collectViolations();
+    const checker = new ReadIndex(report);
+    const behind = coreOf(0, [2, 2], 1);
+    const ask = (id: number) => checker.coreStepped(n1, behind, { type: 'read', id }, nothing);
+    const answer = (id: number, index: number) =>
+      checker.coreStepped(
+        n1,
+        behind,
+        someInput,
+        outputWith({ readsReady: [{ id, index: toLogIndex(index) }] }),
+      );
+    checker.coreRestored(n1);
+    ask(1);
+    checker.coreStepped(n2, coreOf(1, [2, 2], 3), someInput, nothing);
+    answer(1, 1);
+    assertNone(found, 'a read may miss what was committed after it began');
+    checker.coreRestored(n1);
+    ask(1);
+    ask(2);
+    answer(1, 3);
+    assertNone(found, 'the index covers the commit');
+    answer(2, 2);
+    answer(2, 3);
+    assert.deepEqual(found, [
+      { property: 'read-index', explanation: 'n1 reads at 2, but 3 was committed when the read began' },
+      { property: 'read-index', explanation: 'n1 answers read 2, which is not pending' },
+    ]);
   });
 
   test('read lease: a later leader, while an earlier one may still answer reads by its lease', () => {
