@@ -30,12 +30,15 @@ const refused: readonly [string, RegExp][] = [
   ['slowDisk=maybe', /slowDisk is true or false, not "maybe"/],
   ['preVote=false', /there is no bound "preVote"/],
   ['replication=fast', /replication is vanilla or pipelined, not "fast"/],
-  ['start=late', /a search starts founded, elected, stalled, contested, not "late"/],
+  ['start=late', /a search starts founded, elected, stalled, contested, succeeded, not "late"/],
   ['contested,members=5', /contested is for three members/],
   ['contested,termMax=3', /contested needs a termMax of 4/],
   ['everything,time=1', /elected needs a time of 2/],
   ['lease,time=3', /stalled needs a time of 4/],
   ['contested,time=2', /contested cannot be combined with time/],
+  ['succession,time=2', /succeeded cannot be combined with time/],
+  ['succession,termMax=2', /succeeded needs a termMax of 3/],
+  ['succession,commands=0', /succeeded needs .* one of the commands/],
 ];
 
 for (const [text, reason] of refused) {

@@ -40,3 +40,19 @@ test('contested: figure 8 of the paper, between (b) and (c)', () => {
     ['1:configuration', '2:no-op'],
   ]);
 });
+
+test('succeeded: n2 leads with a command of n1, which still leads and can commit that command', () => {
+  const model = new ClusterModel(boundsPresets.succession);
+  const cluster = startOf(model, 'succeeded');
+  assert.deepEqual(
+    cluster.members.map(({ member: { core } }) => `${core.role.kind} ${core.term}, commit ${core.commit}`),
+    ['leader 2, commit 2', 'leader 3, commit 2', 'follower 3, commit 2'],
+  );
+  assert.deepEqual(logsOf(model, cluster), [
+    ['1:configuration', '2:no-op', '2:c0'],
+    ['1:configuration', '2:no-op', '2:c0', '3:no-op'],
+    ['1:configuration', '2:no-op'],
+  ]);
+  const messages = cluster.network.map((number) => model.tables.messages.at(number).message);
+  assert(messages.some(({ type, term }) => type === 'append-response' && term === 2));
+});
