@@ -3,10 +3,11 @@ import test from 'node:test';
 import { detect } from './detect.ts';
 import { mutationNamed } from './mutations.ts';
 
-/** One of each package, and two of the cluster version; `npm run mutations` tries all. */
+/** Some of each package, and two of the cluster version; `npm run mutations` tries all. */
 const handful = [
   'old-term-committed-by-counting',
   'read-without-round',
+  'forwarded-read-before-own-entry',
   'vote-not-restored',
   'revision-not-restored',
   'sequence-starts-over',

@@ -16,6 +16,7 @@ import { permissionMutations } from './permission-mutations.ts';
 import { plainMutations } from './plain-mutations.ts';
 import { powerMutations } from './power-mutations.ts';
 import { raftMutations } from './raft-mutations.ts';
+import { readMutations } from './read-mutations.ts';
 import { replicaMutations } from './replica-mutations.ts';
 import { retryMutations } from './retry-mutations.ts';
 import { sessionMutations } from './session-mutations.ts';
@@ -30,6 +31,7 @@ import { watchMutations } from './watch-mutations.ts';
 
 export const mutations: readonly Mutation[] = [
   ...raftMutations,
+  ...readMutations,
   ...storageMutations,
   ...powerMutations,
   ...storeMutations,
