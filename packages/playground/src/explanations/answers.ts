@@ -18,7 +18,7 @@ export const answerExplanations: Readonly<Record<Answer['type'], Explanation>> =
   ),
   'read-confirmed': dissertation(
     '6.4',
-    'The leader has proved that it still leads, by a round of heartbeats or by its lease. The read needs no entry in the log.',
+    'The leader has proved that it still leads: by a round of heartbeats, by its lease, or by the request of a follower that forms a majority with it. The read needs no entry in the log.',
   ),
   'read-done': dissertation(
     '6.4',

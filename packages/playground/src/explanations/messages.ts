@@ -71,7 +71,10 @@ export const messageExplanations: Readonly<Record<Message['type'], MessageExplan
   },
   'forwarded-read': {
     name: 'forwarded read',
-    ...dissertation('6.4', 'A follower asks how far its own state must be before it may answer its client.'),
+    ...dissertation(
+      '6.4',
+      'A follower asks how far its own state must be before it may answer its client. If the two are a majority, the request itself confirms the leader, which then needs no round of heartbeats. The mode vanilla always takes the round or the lease.',
+    ),
   },
   'forwarded-read-response': {
     name: 'read index',
