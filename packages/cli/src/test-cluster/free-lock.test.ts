@@ -59,6 +59,20 @@ test('a lock works if the member refuses to look whether its queue is empty', as
   });
 });
 
+test('calls that one client starts together do not make the member walk their queue', async (context) => {
+  await withTestCluster({ members: 1 }, async ({ client }) => {
+    const unary = context.mock.method(TestConnection.prototype, 'unary');
+    const questionsOf = async (calls) => {
+      unary.mock.resetCalls();
+      await Promise.all(Array.from({ length: calls }, () => client.lock('name', () => undefined, hour)));
+      const { path, request } = kvService.methods.txn;
+      const attempts = unary.mock.calls.map((call) => call.arguments[0]).filter((each) => each.path === path);
+      return attempts.filter(({ body }) => request.decode(body).success.length > 1).length;
+    };
+    assert.deepEqual([await questionsOf(1), await questionsOf(5), await questionsOf(1)], [1, 0, 1]);
+  });
+});
+
 test('the calls of one client get a lock in their order, also in a namespace and beside data', async () => {
   await withTestCluster({ members: 1 }, async (cluster) => {
     const client = cluster.client.namespace('shop/');

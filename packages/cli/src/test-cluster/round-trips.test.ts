@@ -22,6 +22,8 @@ test('calls take no more round trips between three members than they need', asyn
     const { paths } = leader.mock.calls[0].this.network;
     leader.mock.restore();
     for (const { client } of cluster.members) await client.put('key', 'opens the client session');
+    // Calls are slower until the first heartbeats have passed.
+    await cluster.advance(60_000);
     paths.delayUs = (from, to) => (from === to ? 0 : roundTripMs * 500);
     const places = [cluster.leader, cluster.members.find(({ isLeader }) => !isLeader)];
     for (const [name, [atLeader, atFollower, call]] of Object.entries(calls)) {
