@@ -333,7 +333,7 @@ export const raftMutations: readonly Mutation[] = [
         replace: 'if (rounds.waiting.length > 0) {',
       },
     ],
-    detectors: [modelCheck('reads'), simulate(200), tests(`${raft}/read-index.test.ts`)],
+    detectors: [modelCheck('succession'), simulate(200), tests(`${raft}/read-index.test.ts`)],
   },
   {
     name: 'read-joins-running-round',
