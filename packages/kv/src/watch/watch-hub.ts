@@ -159,7 +159,7 @@ export class WatchHub {
       return;
     }
     const wasBehind = this.isBehind;
-    this.#cohorts.add(watcher, next);
+    this.#cohorts.add(watcher, next, this.revision);
     if (!wasBehind) this.#wake();
   }
 
@@ -207,9 +207,9 @@ export class WatchHub {
     for (const watcher of [...this.#synced.watchers]) {
       if (watcher.startRevision > revision) continue;
       this.#synced.delete(watcher);
-      this.#cohorts.add(watcher, revision);
+      this.#cohorts.add(watcher, revision, revision);
     }
-    const isWaiting = this.#cohorts.waitingAt(revision);
+    const isWaiting = this.#cohorts.prioritize(revision);
     while (isWaiting()) {
       yield;
       this.step();
