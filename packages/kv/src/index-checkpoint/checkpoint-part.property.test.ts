@@ -118,7 +118,7 @@ function reload(content: Content, versionsMax: number, reach: number | undefined
     }
   }
   decodePart(part.finish(0).bytes, loader, leases);
-  return { index: loader.finish(reach), leases };
+  return { index: loader.finish(reach).build(), leases };
 }
 
 function apply({ index, leases }: Content, write: Write): void {

@@ -87,7 +87,7 @@ class ModelledIndex {
     for (const [key, history] of this.index.entriesAfter(null)) part.add(key, 0n, history, 0);
     assert(!part.isFull, 'one part has all versions');
     decodePart(part.finish(0).bytes, loader, new LeaseTable());
-    this.index = loader.finish(undefined, this.#sizes);
+    this.index = loader.finish().build(this.#sizes);
   }
 }
 

@@ -12,8 +12,6 @@ export type BlockSizes = {
 };
 
 const defaultSizes: BlockSizes = { blockMaxRows: 256, groupBlocks: 64 };
-/** A copy of this array has no spare room, unlike one that has grown. */
-const firstRows = Array.from({ length: defaultSizes.blockMaxRows }, (_, row) => row);
 
 /** The rows of a KeyTable in the order of their keys. They are in blocks, none of which is empty. */
 export class KeyOrder {
@@ -36,17 +34,6 @@ export class KeyOrder {
     const { blockMaxRows } = this.#sizes;
     for (let at = 0; at < rows.length; at += blockMaxRows) {
       this.#replaceBlocks(this.#blocks.length, 0, rows.slice(at, at + blockMaxRows));
-    }
-  }
-
-  /** Adds all rows of the table to an empty order. Their keys must be sorted, and their histories complete. */
-  appendAll(): void {
-    const { size } = this.#keys;
-    const { blockMaxRows } = this.#sizes;
-    for (let first = 0; first < size; first += blockMaxRows) {
-      const rows = firstRows.slice(0, Math.min(blockMaxRows, size - first));
-      for (let at = 0; at < rows.length; at++) rows[at] = first + at;
-      this.#blocks.push(new RowBlock(rows, this.#histories));
     }
   }
 
