@@ -59,6 +59,13 @@ test('a lock works if the member refuses to look whether its queue is empty', as
   });
 });
 
+test("the refusal of a candidate names the candidate's key", async () => {
+  await withTestCluster({ members: 1 }, async ({ client }) => {
+    const campaign = client.campaign('name', 'x'.repeat(1_600_000), hour);
+    await assert.rejects(campaign, { code: 'request-too-large', key: /^name\// });
+  });
+});
+
 test('calls that one client starts together do not make the member walk their queue', async (context) => {
   await withTestCluster({ members: 1 }, async ({ client }) => {
     const unary = context.mock.method(TestConnection.prototype, 'unary');

@@ -4,18 +4,10 @@ import { compare, missing } from '../keys/compare.ts';
 import type { Lease } from '../keys/lease.ts';
 import { operation, toTxnRequest } from '../keys/operation.ts';
 import { sendTransaction } from '../keys/transaction.ts';
-import { QuorateError, type QuorateErrorCode } from '../quorate-error.ts';
+import { QuorateError } from '../quorate-error.ts';
 
 /** An answer that takes longer may be outdated: its lease may have been revoked, and a rival may own the name. */
 const promptMaxMs = 500;
-
-/** The refusals that the question alone can cause, for example if there are very many keys below the name. */
-const refusalsOfQuestion: ReadonlySet<QuorateErrorCode> = new Set([
-  'reads-too-much',
-  'overloaded',
-  'too-many-operations',
-  'unimplemented',
-]);
 
 export type Candidate = { readonly key: Uint8Array; readonly value: Bytes; readonly lease: Lease };
 
@@ -62,8 +54,9 @@ export async function enterQueue(
       isOwner: isFresh && first?.kind === 'transaction' && first.succeeded,
     };
   } catch (error) {
-    const isRefused =
-      error instanceof QuorateError && error.outcome === 'none' && refusalsOfQuestion.has(error.code);
+    // The question alone may have caused the refusal, for example if there are very many keys below the name. If not,
+    // the plain transaction's error names the key.
+    const isRefused = error instanceof QuorateError && error.outcome === 'none' && !error.isOutage;
     if (prefix === null || !isRefused) throw error;
     return enterQueue(caller, candidate, null, signal);
   }
