@@ -20,6 +20,11 @@ const withProgress: Amendment = {
   with: "client.watch('a', { progress: true })",
 };
 
+const withVersions: Amendment = {
+  replace: 'clientWrites, otherClientMethods]',
+  with: "clientWrites, otherClientMethods + ' versions']",
+};
+
 const offeredCommand: Amendment = {
   replace: 'cluster-version raise"/m',
   with: 'cluster-version raise --endpoints /m',
@@ -391,7 +396,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     tests: { 'a call gives up if members refuse each new token': [] },
   },
   {
-    releases: ['0.2.0', '0.3.0'],
+    releases: ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '1.0.0'],
     file: 'client/src/method-options.test.ts',
     kind: 'no-promise',
     reason: 'The test expects that the client has gained no method.',
@@ -519,13 +524,15 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     releases: ['0.6.0'],
     file: 'test-cluster/held.test.ts',
     kind: 'no-promise',
-    reason: 'The test lists all methods of a typed view, which has gained `ttl`, `expire` and `count`.',
+    reason:
+      'The test lists all methods. A typed view has gained `ttl`, `expire` and `count`, and the client `versions`.',
     tests: {
       'every method that writes keys is the same with `held` while that lasts, and is refused afterwards': [
         {
           replace: 'viewWrites, otherViewMethods]',
           with: "viewWrites, otherViewMethods + ' ttl expire count']",
         },
+        withVersions,
       ],
     },
   },
@@ -533,10 +540,22 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     releases: ['0.7.0'],
     file: 'test-cluster/held.test.ts',
     kind: 'no-promise',
-    reason: 'The test lists all methods of a typed view, which has gained `count`.',
+    reason: 'The test lists all methods. A typed view has gained `count`, and the client `versions`.',
     tests: {
       'every method that writes keys is the same with `held` while that lasts, and is refused afterwards': [
         { replace: 'viewWrites, otherViewMethods]', with: "viewWrites, otherViewMethods + ' count']" },
+        withVersions,
+      ],
+    },
+  },
+  {
+    releases: ['0.8.0', '0.9.0', '1.0.0'],
+    file: 'test-cluster/held.test.ts',
+    kind: 'no-promise',
+    reason: 'The test lists all methods of the client, which has gained `versions`.',
+    tests: {
+      'every method that writes keys is the same with `held` while that lasts, and is refused afterwards': [
+        withVersions,
       ],
     },
   },

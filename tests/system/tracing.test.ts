@@ -98,6 +98,7 @@ test('each public call is one span below that of its caller', () =>
     await call('range', async () => {
       for await (const entry of client.range({ prefix: '' })) if (entry.text() !== '') break;
     });
+    await call('versions', () => Array.fromAsync(client.versions('a')));
     await call('values.put', () => numbers.put('n', 1));
     await call('values.update', () => numbers.update('n', (n = 0) => n + 1));
     await call('values.list', () => Array.fromAsync(numbers.list()));

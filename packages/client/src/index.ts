@@ -78,6 +78,7 @@ export type { Access, Permission, Roles } from './administration/roles.ts';
 export type { JobFunction, JobOptions, JobRun, ScheduledJob } from './jobs/scheduled-job.ts';
 export type { SnapshotPart } from './administration/snapshot.ts';
 export type { Transaction, TransactionResult } from './keys/transaction.ts';
+export type { KeyVersion, VersionsOptions } from './keys/versions.ts';
 export type { TxRangeOptions } from './transact/attempt.ts';
 export type { TransactOptions } from './transact/transaction-run.ts';
 export type { Tx, TxPutOptions } from './transact/tx.ts';

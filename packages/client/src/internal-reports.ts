@@ -1,3 +1,4 @@
 // `@quorate/client/internal/reports`: for the command line. It can change in any release.
-export { readClusterReport } from './administration/cluster-report.ts';
+export { readClusterReport, readKeyHistory, readRevisionSpans } from './administration/cluster-report.ts';
 export { searchJobs } from './jobs/job-search.ts';
+export type { HistoryEnd } from './keys/versions.ts';

@@ -49,7 +49,7 @@ const clientMethods: Methods = {
   leaseStatus: [1n], leases: [], lock: ['k', work], campaign: ['k', 'v'], leader: ['k'], observe: ['k'],
   namespace: ['a/'], values: ['a/', undefined], live: ['k'], liveMap: ['a/'],
   lead: ['k', work], register: ['k', 'v'], transact: [work],
-  putIfMissing: ['k', 'v'], ttl: ['k'], expire: ['k', 1], tryLock: ['k'],
+  putIfMissing: ['k', 'v'], ttl: ['k'], expire: ['k', 1], tryLock: ['k'], versions: ['k'],
   schedule: ['job', '* * * * *', work], health: [endpoints], increment: ['k', 1], close: null,
 };
 

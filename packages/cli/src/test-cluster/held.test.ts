@@ -92,7 +92,7 @@ const viewWrites: Writes = {
 
 /** They read, administer, or keep keys of their own, whose leases say who owns them. */
 const otherClientMethods = `
-  get ttl range rangePage count getMany watch live liveMap usage namespace values compact close
+  get ttl range rangePage count getMany watch live liveMap usage versions namespace values compact close
   grantLease createLease renewLease revokeLease leaseStatus leases lock tryLock campaign lead leader observe register schedule
   members addMember removeMember updateMember promoteMember moveLeader status diagnose release health alarms clearAlarm
   clusterVersion raiseClusterVersion hashKv revisionTimes snapshot`;

@@ -34,6 +34,7 @@ test('results go through JSON.stringify, and stay equal to literals with bigints
       await client.clusterVersion(),
       await client.revisionTimes(endpoint),
       await client.usage(),
+      await Array.fromAsync(client.versions('a')),
       await client.revokeLease(1n).catch((error: unknown) => error),
     ];
     for (const result of results) assert.equal(typeof throughJson(result), 'object');

@@ -26,7 +26,10 @@ export function named(field: 'lock' | 'job', name: unknown): Subject {
 
 /** Each pattern matches the names of the methods whose subject the function beside it finds. */
 const finders: readonly (readonly [RegExp, FindSubject])[] = [
-  [/^(get|put|set|putIfMissing|ttl|expire|increment|remove|delete|live|register)$/, (_, key) => keyOf(key)],
+  [
+    /^(get|put|set|putIfMissing|ttl|expire|increment|remove|delete|live|register|versions)$/,
+    (_, key) => keyOf(key),
+  ],
   [/^(range|rangePage|deleteRange|count|liveMap|usage)$/, (_, range) => keyOf(range)],
   [/^values\./, (view, key) => ({ key: (view as { prefix: string }).prefix + (textOf(key) ?? '') })],
   [/^(lock|tryLock|campaign|lead|leader|observe)$/, (_, name) => named('lock', name)],

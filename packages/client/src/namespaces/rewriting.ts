@@ -57,6 +57,7 @@ const methodsWithKeys = new Map<string, unknown>([
     ...status,
     keys: status.keys.filter((key) => prefix.has(key)).map((key) => prefix.innerKey(key)),
   })),
+  rule(browseService.methods.versions, withKey, unchanged),
   rule(
     browseService.methods.usage,
     (prefix, request) => ({ ...request, prefix: prefix.before(request.prefix) }),

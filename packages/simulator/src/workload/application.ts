@@ -1,5 +1,12 @@
 import assert from 'node:assert/strict';
-import { type CallOptions, type KeyValue, type Live, QuorateError, type Values } from '@quorate/client';
+import {
+  type CallOptions,
+  type KeyValue,
+  type KeyVersion,
+  type Live,
+  QuorateError,
+  type Values,
+} from '@quorate/client';
 import type { EngineKind } from '../plan/plan.ts';
 import { type CallLedger, type Entries, type Marked, markOf } from './call-ledger.ts';
 import { inspectCluster } from './inspect-cluster.ts';
@@ -41,7 +48,7 @@ export class Application {
       repeat(async () => this.#follow()),
       repeat(
         async () => Promise.all([this.#write(), this.#write()]),
-        async () => this.#read(),
+        async () => (random.chance(0.15) ? this.#readVersions() : this.#read()),
         async () => this.#lock(),
         async () => (random.chance(0.5) ? this.#trigger() : inspectCluster(this.#program, engine)),
       ),
@@ -224,6 +231,35 @@ export class Application {
       ],
     ]);
     await this.#ledger.read(this.#program, { what, prefix }, send, view);
+  }
+
+  /** The newest version must be current, and each version must have lasted from its revision until the next one. */
+  async #readVersions(): Promise<void> {
+    const { name, client, process, random } = this.#program;
+    const [key, limit, pauseMs] = [random.pick(keys), random.pick([1, 6, 30]), random.pick([0, 0, 40])];
+    const view = (all: Entries): string | undefined => valueAt(key, all);
+    const what = `a version that ${name} read`;
+    const found: KeyVersion[] = [];
+    const send = async (call: CallOptions): Promise<string | undefined> => {
+      for await (const version of client.versions(prefix + key, { ...call, limit })) {
+        const [newer, seen] = [found.at(-1)?.revision, version.entry?.text()];
+        assert(version.revision < (newer ?? Infinity), `${what} is not older than revision ${newer}`);
+        assert(found.push(version) <= limit, `${what} is beyond the limit`);
+        for (const revision of newer === undefined ? [version.revision] : [version.revision, newer - 1])
+          this.#ledger.readings.push({ what, prefix, when: { revision }, seen, view });
+        // The pause lets compactions overtake the loop.
+        if (pauseMs > 0) await process.sleep(pauseMs);
+      }
+      return found[0]?.entry?.text();
+    };
+    await this.#ledger.read(this.#program, { what: 'versions', prefix }, send, view);
+    const oldest = found.at(-1)?.revision;
+    if (oldest === undefined || found.length === limit) return;
+    const older = await outcomeOf(client.get(prefix + key, { revision: oldest - 1 }));
+    assert(
+      older === null || older instanceof QuorateError,
+      `versions has ended early, at revision ${oldest}`,
+    );
   }
 
   /** Follows the values or the lock in one way, until a timer ends that. */
