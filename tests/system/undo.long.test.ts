@@ -17,9 +17,10 @@ test('undo a mistake', async () => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(2);
   const guide = new Guide('docs/operating/undo.md', directory.path);
-  const [byTime, dryRun, fromBackup] = guide.blocks(
+  const [byTime, dryRun, history, fromBackup] = guide.blocks(
     'config/ --to "10m ago"',
     '--to 3 --dry-run',
+    'history config/size',
     '--to 6 --backup-url',
   );
   const here = (text: string): string => text.replace('/var/backups/quorate', `${directory.path}/backups`);
@@ -41,6 +42,7 @@ test('undo a mistake', async () => {
   });
   await client.deleteRange({ prefix: 'config/' });
 
+  assert.match(await guide.succeeds(history), /^REVISION +TIME +VERSION +VALUE\n4 .* deleted\n3 .* 1 +10\n$/);
   assert.equal(JSON.parse(await guide.succeeds(dryRun)).counts.create, 2);
   await guide.succeeds(`${byTime.trim().replace('10m ago', time)} --yes`);
   await isBack();

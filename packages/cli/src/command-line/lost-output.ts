@@ -5,7 +5,7 @@ import { exitCodes } from './exit-code.ts';
 /** Commands that print until they are interrupted, or until their reader leaves. */
 const endless = ['watch', 'lock', 'elect', 'lease keep-alive'];
 /** Commands that change nothing, and may have much to print. */
-const listing = ['get', 'export', 'inspect wal'];
+const listing = ['get', 'history', 'export', 'inspect wal'];
 
 /** The outputs without which the running command has no reason to go on. */
 const essential = new WeakSet<Output>();

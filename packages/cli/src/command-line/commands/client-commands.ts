@@ -18,6 +18,7 @@ export const clientCommands: CommandTable = {
   incr: async () => (await import('./incr.ts')).addIncr,
   txn: async () => (await import('./txn.ts')).addTxn,
   watch: async () => (await import('./watch.ts')).addWatch,
+  history: async () => (await import('./history.ts')).addHistory,
   export: async () => (await import('./export.ts')).addExport,
   import: async () => (await import('./export.ts')).addImport,
   compact: async () => (await import('./compact.ts')).addCompact,

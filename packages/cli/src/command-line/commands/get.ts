@@ -1,15 +1,14 @@
-import type { Bytes, KeyRange, KeyValue, QuorateClient, RangeOptions, SortProperty } from '@quorate/client';
+import type { KeyRange, KeyValue, QuorateClient, RangeOptions, SortProperty } from '@quorate/client';
 import type { Command } from 'commander';
-import { CliError, usageError } from '../cli-error.ts';
+import { usageError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
-import { exitCodes } from '../exit-code.ts';
 import { entryToJson } from '../format/entry-json.ts';
 import { isPlainText, printable } from '@quorate/protocol/printable';
 import { parseCount } from '../format/units.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { styled, write, writeJson } from '../output.ts';
-import { type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
+import { keyNotFound, type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
 
 type GetOptions = RequestOptions &
   KeyRangeOptions & {
@@ -74,7 +73,7 @@ async function get(
   if ('key' in range) {
     const { items } = await client.rangePage(range, read);
     const [entry] = items;
-    if (entry === undefined) throw notFound(range.key);
+    if (entry === undefined) throw keyNotFound(range.key);
     if (options.keysOnly === true) await printLine(entry, options, context);
     else await printValue(entry.value, options, context);
     return;
@@ -114,7 +113,7 @@ async function printJson(
     separator = ',';
   }
   await write(stdout, ']}\n');
-  if ('key' in range && count === 0) throw notFound(range.key);
+  if ('key' in range && count === 0) throw keyNotFound(range.key);
 }
 
 /**
@@ -169,9 +168,4 @@ function parseSort(text = 'key'): Sort {
     `cannot sort by ${JSON.stringify(text)}`,
     'Write key, version, create, mod or value, with :desc for the reverse order.',
   );
-}
-
-function notFound(key: Bytes): CliError {
-  const name = printable(Buffer.from(key));
-  return new CliError(`there is no key ${name}`, { exitCode: exitCodes.notFound.code });
 }

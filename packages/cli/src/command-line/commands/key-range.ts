@@ -1,6 +1,8 @@
 import type { Bytes, KeyRange } from '@quorate/client';
+import { printable } from '@quorate/protocol/printable';
 import type { Command } from 'commander';
-import { usageError } from '../cli-error.ts';
+import { CliError, usageError } from '../cli-error.ts';
+import { exitCodes } from '../exit-code.ts';
 import { fromByteString } from '../text/byte-string.ts';
 import { unescape } from '../text/words.ts';
 
@@ -59,4 +61,10 @@ export function toKeyRange(
   if (key.length === 0 && isSeveral) throw usageError('the key is empty', 'Give --all for every key.');
   if (options.prefix === true) return { prefix: key };
   return options.fromKey === true ? { from: key } : { key };
+}
+
+/** The error of a command that reads one key, if that does not exist. */
+export function keyNotFound(key: Bytes): CliError {
+  const name = printable(Buffer.from(key));
+  return new CliError(`there is no key ${name}`, { exitCode: exitCodes.notFound.code });
 }
