@@ -5,6 +5,7 @@ import { type Load, sendLoad, sendLoadDuring, steadyPuts } from './load.ts';
 import { measureCompaction, measureNewMember, measureRestart, measureSnapshot } from './maintenance.ts';
 import { sendOwnPuts } from './own-client.ts';
 import { fillPageCache } from './page-cache.ts';
+import { historyRevisions, measureResumedWatches } from './resumed-watches.ts';
 import { latency, type Sample, throughput } from './sample.ts';
 import type { Settings } from './settings.ts';
 
@@ -95,6 +96,7 @@ export const storesOf = (settings: Omit<Settings, 'only'>): readonly Store[] => 
     ],
   },
   pagesStore(),
+  historyStore(settings),
   largeStore(settings),
 ];
 
@@ -107,6 +109,16 @@ function pagesStore(): Store {
     keys: 100_000,
     versions: 1,
     rows: [row('ascending', 'list'), row('descending', 'descending-list')],
+  };
+}
+
+function historyStore({ watchers }: Omit<Settings, 'only'>): Store {
+  const title = `${watchers.toLocaleString('en')} watches resume in ${historyRevisions.toLocaleString('en')} revisions`;
+  return {
+    name: 'history',
+    keys: 2000,
+    versions: 1,
+    rows: [{ name: 'resume', title, measure: (deployment) => measureResumedWatches(deployment, watchers) }],
   };
 }
 
