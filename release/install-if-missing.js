@@ -1,4 +1,4 @@
-// The scripts `prestart` and `pretest`, which let `npm start` and `npm test` work alone in a fresh clone. This runs on the
+// The scripts `prestart`, `pretest` and `prescenarios`, which let their commands work alone in a fresh clone. This runs on the
 // machine's own Node.js. The main script then finds the pinned one, because npm starts a new shell for it.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';

@@ -17,6 +17,7 @@ const sections: readonly Section[] = [
       'docs/README.md',
       'docs/getting-started/install.md',
       'docs/getting-started/tour.md',
+      'docs/getting-started/scenarios.md',
       'docs/getting-started/concepts.md',
       'docs/getting-started/from-etcd.md',
     ],

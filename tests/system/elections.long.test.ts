@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { eventually, putUntilAcknowledged, rejectsWithCode } from './harness/eventually.ts';
 import { FakePeer } from './harness/fake-peer.ts';
 import type { MemberProcess } from './harness/member-process.ts';
+import { step } from './harness/steps.ts';
 import { TestCluster } from './harness/test-cluster.ts';
 
 /** For each term, the members that led it according to their logs. */
@@ -31,11 +30,6 @@ function votesByTerm(member: MemberProcess): Map<number, Set<unknown>> {
   return votes;
 }
 
-async function filesOfLog(member: MemberProcess): Promise<readonly Buffer[]> {
-  const directory = join(member.plan.dataDirectory, 'log');
-  return Promise.all((await readdir(directory)).map((name) => readFile(join(directory, name))));
-}
-
 test('never two leaders in a term, and never two votes of a member', async () => {
   // Followers notice a leader that hangs only after this time.
   await using cluster = await TestCluster.start({ electionTimeoutMs: 4_000 });
@@ -44,8 +38,10 @@ test('never two leaders in a term, and never two votes of a member', async () =>
     const leader = await cluster.leader();
     if (round % 2 === 0) {
       await leader.kill();
+      step(`${leader.name} is killed.`);
     } else {
       leader.pause();
+      step(`${leader.name} is paused, like a host that hangs.`);
     }
     const others = cluster.running.filter((member) => member !== leader);
     const [other] = others;
@@ -62,16 +58,21 @@ test('never two leaders in a term, and never two votes of a member', async () =>
     } else {
       leader.resume();
     }
+    step(`A put through ${other.name} is acknowledged, and ${leader.name} returns.`);
   }
   await cluster.leader();
   for (const [term, names] of [...leadersByTerm(cluster.members), ...claims]) {
     assert.equal(names.size, 1, `two leaders in term ${term}: ${[...names].join(', ')}`);
   }
+  const leaders = [...leadersByTerm(cluster.members)].sort(([one], [other]) => one - other);
+  const list = leaders.map(([term, names]) => `${[...names].join()} in ${term}`).join(', ');
+  step(`The members' logs show one leader for each term: ${list}.`);
   for (const member of cluster.members) {
     for (const [term, candidates] of votesByTerm(member)) {
       assert.equal(candidates.size, 1, `${member.name} voted twice in term ${term}`);
     }
   }
+  step('No member has voted for two candidates in one term.');
 });
 
 test('divergent uncommitted logs are overwritten', async () => {
@@ -82,23 +83,28 @@ test('divergent uncommitted logs are overwritten', async () => {
   await alone.put('common', 'start');
   const others = await cluster.followers();
   await Promise.all(others.map((other) => other.kill()));
+  step(`Both followers, ${others.map(({ name }) => name).join(' and ')}, are killed.`);
   // The leader goes on accepting writes for a while without its followers.
   const value = 'never committed';
   const giveUp = new AbortController();
   const lost = rejectsWithCode(alone.put('diverged', value, { signal: giveUp.signal }), 'cancelled');
   await eventually('it is in the log of the leader', async () => {
-    assert((await filesOfLog(old)).some((bytes) => bytes.includes(value)));
+    assert(await old.hasInWriteAheadLog(value));
   });
   await old.kill();
+  step(`${old.name} writes diverged="${value}" to its log, and is killed before it answers.`);
   giveUp.abort();
   await lost;
 
   for (const other of others) {
     other.start();
   }
+  step('The two followers are started again.');
   await cluster.leader();
   await client.put('diverged', 'kept');
+  step('The put diverged="kept" is acknowledged.');
   old.start();
+  step(`${old.name} is started again with its divergent log.`);
   const content = await cluster.agreedContent();
   await eventually('the old leader has the new content', async () => {
     assert.equal(await cluster.readLocally(old, 'diverged'), 'kept');
@@ -106,6 +112,8 @@ test('divergent uncommitted logs are overwritten', async () => {
   assert.equal(content.length, 2);
   const overwritten = old.logLines().filter((line) => line.msg.includes('overwritten'));
   assert.equal(overwritten.length, 1, 'the old leader says that it dropped what was not committed');
+  step(`${old.name} reports that its log was overwritten from index ${String(overwritten[0]?.['from'])}.`);
+  step('All members have the same data, with diverged="kept".');
 });
 
 test('concurrent vote requests get one vote, also across a crash', async () => {
@@ -130,9 +138,14 @@ test('concurrent vote requests get one vote, also across a crash', async () => {
   );
   try {
     await Promise.all(candidates.map((candidate) => candidate.connect()));
+    step(
+      `${voter.name} runs alone. The test plays the other two members, which ask for its vote at the same time.`,
+    );
     for (let term = 100; term < 110; term += 1) {
       const votes = await Promise.all(candidates.map((candidate) => candidate.requestVote(term)));
       assert.equal(votes.filter((granted) => granted).length, 1, `one vote in term ${term}`);
+      const chosen = others[votes.indexOf(true)]?.name;
+      step(`In term ${term}, only ${chosen} gets the vote.`);
       if (term % 5 === 0) {
         await voter.kill();
         for (const candidate of candidates) {
@@ -142,6 +155,9 @@ test('concurrent vote requests get one vote, also across a crash', async () => {
         await Promise.all(candidates.map((candidate) => candidate.connect()));
         const again = await Promise.all(candidates.map((candidate) => candidate.requestVote(term)));
         assert.deepEqual(again, votes, `the same vote in term ${term} after a crash`);
+        step(
+          `${voter.name} is killed and started again. Both ask again in term ${term}, and only ${chosen} gets the vote.`,
+        );
       }
     }
   } finally {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, test } from 'node:test';
 import { eventually, putUntilAcknowledged, rejectsWithCode } from './harness/eventually.ts';
 import type { MemberProcess } from './harness/member-process.ts';
+import { step } from './harness/steps.ts';
 import { TestCluster } from './harness/test-cluster.ts';
 
 /** Five members that lose two are in durability.long.test.ts. */
@@ -25,23 +26,32 @@ describe('a cluster that loses its leader', () => {
   test('the leader is killed, the client is redirected and the put succeeds', async () => {
     const { client } = cluster;
     await putUntilAcknowledged(client, 'before', '1');
+    step('The put before=1 is acknowledged.');
     await leader.kill();
+    step(`The leader ${leader.name} is killed.`);
     await putUntilAcknowledged(client, 'after', '2');
+    step('The put after=2 of the same client is acknowledged.');
     assert.equal((await client.get('before'))?.text(), '1');
     assert.equal((await client.get('after'))?.text(), '2');
+    step('Gets return before=1 and after=2.');
     assert.notEqual((await cluster.leader()).name, leader.name);
   });
 
   test('a second member is killed: puts and linearizable gets fail with "no leader" until one returns', async () => {
     const { client } = cluster;
     await putUntilAcknowledged(client, 'key', 'before');
+    step('The put key=before is acknowledged.');
     await leader.kill();
+    step(`The leader ${leader.name} is killed.`);
     const second = await cluster.leader();
     // A member gives no data before it has caught up once since its start.
     for (const member of cluster.members.filter((each) => each !== leader && each !== second)) {
       await cluster.onlyThrough(member, async (direct) => direct.get('key'));
     }
     await second.kill();
+    step(
+      `${second.name} is killed too, so ${cluster.running.length} of ${cluster.members.length} members runs.`,
+    );
 
     // The remaining member waits for a leader until the deadline of the client, and then reports that there is none.
     const options = { timeoutMs: 4_000 };
@@ -51,14 +61,19 @@ describe('a cluster that loses its leader', () => {
         rejectsWithCode(client.put('key', 'refused', options), 'no-leader'),
       ]);
     });
+    step('A get and the put key=refused fail with "no-leader".');
     const local = await client.get('key', { serializable: true });
     assert.equal(local?.text(), 'before', 'a serializable get needs no leader');
+    step('A serializable get, which may be stale, still returns key=before.');
 
     second.start();
+    step(`${second.name} is started again.`);
     await cluster.leader();
     assert.equal((await client.get('key'))?.text(), 'before', 'what was refused has no effect');
+    step('A get returns key=before: the refused put had no effect.');
     await putUntilAcknowledged(client, 'key', 'after');
     assert.equal((await client.get('key'))?.text(), 'after');
+    step('The put key=after is acknowledged, and a get returns it.');
   });
 
   test('a leader that loses both followers steps down', async () => {

@@ -6,6 +6,7 @@ export const blocksNotRun = [
   ['deploy/kubernetes/README.md', 'kubectl exec', 'needs a node with a kubelet'],
   ['docs/operating/containers.md', 'compose down', needsDocker],
   ['docs/operating/containers.md', '--profile five', needsDocker],
+  ['docs/getting-started/scenarios.md', 'compose kill', needsDocker],
   ['docs/getting-started/install.md', 'apt install', needsRoot],
   ['docs/operating/members.md', 'systemctl restart', needsRoot],
   ['docs/operating/console.md', 'proxy_pass', 'needs nginx'],

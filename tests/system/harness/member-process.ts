@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { once } from 'node:events';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { ClusterSecurity } from './cluster-security.ts';
 import { endWithTests, quorateArguments } from './command.ts';
 import { followLog } from './member-logs.ts';
@@ -134,6 +136,15 @@ export class MemberProcess {
       }
     }
     return lines;
+  }
+
+  /** Whether the files of its write-ahead log contain this text. */
+  async hasInWriteAheadLog(text: string): Promise<boolean> {
+    const directory = join(this.plan.dataDirectory, 'log');
+    const files = await Promise.all(
+      (await readdir(directory)).map((name) => readFile(join(directory, name))),
+    );
+    return files.some((bytes) => bytes.includes(text));
   }
 
   async #signalAndWait(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {

@@ -5,6 +5,7 @@ import { type ClusterSecurity, MutualTls, plaintext } from './cluster-security.t
 import { eventually, HopelessError } from './eventually.ts';
 import { freePorts } from './free-ports.ts';
 import { MemberProcess } from './member-process.ts';
+import { reportsSteps, step } from './steps.ts';
 import { TemporaryDirectory } from './temporary-directory.ts';
 
 export type TestClusterOptions = {
@@ -52,6 +53,7 @@ export class TestCluster implements AsyncDisposable {
   readonly security: ClusterSecurity;
   readonly #directory: TemporaryDirectory;
   readonly #others: MemberProcess[] = [];
+  #reportedTerm = 0;
 
   private constructor(
     directory: TemporaryDirectory,
@@ -170,6 +172,7 @@ export class TestCluster implements AsyncDisposable {
       const leading = statuses.find((status) => status.isLeader);
       const member = this.running.find(({ endpoint }) => endpoint === leading?.endpoint);
       assert(member !== undefined, 'the leader does not run');
+      if (reportsSteps) this.#reportLeader(member, first.term);
       return member;
     });
   }
@@ -220,6 +223,20 @@ export class TestCluster implements AsyncDisposable {
       }
       return first;
     });
+  }
+
+  /** Reports each leader once. Before the first, it reports the replication mode that the members have logged. */
+  #reportLeader(leader: MemberProcess, term: number): void {
+    if (this.#reportedTerm === 0) {
+      const logged = this.running.flatMap((member) =>
+        member.logLines().flatMap((line) => line['replication'] ?? []),
+      );
+      step(
+        `${this.running.length} members run in the mode ${[...new Set(logged)].map(String).join(' and ')}.`,
+      );
+    }
+    if (term !== this.#reportedTerm) step(`${leader.name} leads in term ${term}.`);
+    this.#reportedTerm = term;
   }
 
   #checkMajorityRuns(): void {
