@@ -22,6 +22,8 @@ export type Load = {
     | 'fill';
   /** Whether only the leader gets them. Default: the connections are spread over all members, from the leader on. */
   readonly atLeader?: boolean;
+  /** Whether only one follower gets them. */
+  readonly atFollower?: boolean;
   /** Default: that of the settings, as for `inFlight`. */
   readonly connections?: number;
   readonly inFlight?: number;
@@ -108,8 +110,9 @@ async function flagsOf(deployment: Deployment, load: Load): Promise<string[]> {
   const { endpoints, contents, credentials, run } = deployment;
   const leader = await deployment.findLeader();
   const fromLeader = [...endpoints.slice(leader), ...endpoints.slice(0, leader)];
+  const only = load.atLeader === true ? fromLeader[0] : load.atFollower === true ? fromLeader.at(-1) : null;
   return [
-    `-endpoints=${load.atLeader === true ? fromLeader[0] : fromLeader.join()}`,
+    `-endpoints=${only ?? fromLeader.join()}`,
     `-operation=${load.operation}`,
     `-connections=${load.connections ?? run.settings.connections}`,
     `-in-flight=${load.inFlight ?? run.settings.inFlight}`,

@@ -37,6 +37,24 @@ const clients = (count: number): Pick<Load, 'connections' | 'inFlight'> => ({
   connections: count,
   inFlight: count,
 });
+const loneRows: readonly Row[] = [
+  loadRow('lone', 'puts of one client at the leader', { operation: 'put', atLeader: true, ...clients(1) }),
+  loadRow('lone-follower', 'puts of one client at a follower', {
+    operation: 'put',
+    atFollower: true,
+    ...clients(1),
+  }),
+  loadRow('lone-gets', 'gets of one client at the leader', {
+    operation: 'get',
+    atLeader: true,
+    ...clients(1),
+  }),
+  loadRow('lone-follower-gets', 'gets of one client at a follower', {
+    operation: 'get',
+    atFollower: true,
+    ...clients(1),
+  }),
+];
 const ranges: Load = { operation: 'range', ...clients(3) };
 
 export const storesOf = (settings: Omit<Settings, 'only'>): readonly Store[] => [
@@ -59,7 +77,7 @@ export const storesOf = (settings: Omit<Settings, 'only'>): readonly Store[] => 
       { name: 'own-client', title: "puts, each through its system's client", measure: measureOwnClient },
       loadRow('gets', 'linearizable gets', { operation: 'get' }),
       loadRow('serializable-gets', 'serializable gets', { operation: 'get-serializable' }),
-      loadRow('lone', 'puts of one client', { operation: 'put', atLeader: true, ...clients(1) }),
+      ...loneRows,
       { name: 'steady', title: `${settings.rate} puts a second`, measure: measureSteadyPuts },
       ...settings.watchedKeys.map((keys) => watchRow(settings, keys)),
       loadRow('keep-alives', 'keep-alives on 8 streams', {
