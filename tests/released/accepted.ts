@@ -572,7 +572,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     },
   },
   {
-    releases: ['1.0.0'],
+    releases: ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '1.0.0'],
     file: 'method-options.test.ts',
     kind: 'no-promise',
     reason: 'A deletion with a `limit` in its range is still refused, but the message gives other advice.',
