@@ -14,7 +14,8 @@ const logo = readFileSync(join(root, 'docs/images/logo.svg'), 'utf8');
 // oxlint-disable-next-line import/no-default-export -- VitePress looks for it.
 export default defineConfig({
   title: 'Quorate',
-  description: "A replicated, linearizable key-value store that speaks etcd's API and runs inside Node.js",
+  description:
+    "Quorate is a replicated, linearizable key-value store that speaks etcd's API and also runs inside Node.js",
   lang: 'en',
   head: [['link', { rel: 'icon', href: `data:image/svg+xml,${encodeURIComponent(logo)}` }]],
   srcDir: root,

@@ -36,8 +36,8 @@ test('two processes of the example in the README share a counter, and one surviv
   await checkTwoCounters(directory.path, [process.execPath, '--conditions=quorate-source', 'count.mjs']);
 });
 
-test("the README's typed transaction moves the money once, and the schema refuses an overdraft", async () => {
-  const example = new Guide('README.md').block('accounts.in(tx)');
+test("the guide's typed transaction moves the money once, and the schema refuses an overdraft", async () => {
+  const example = new Guide('docs/guides/transactions.md').block('bank-data');
   await using directory = await TemporaryDirectory.create();
   const program = example.replace("'bank-data'", JSON.stringify(directory.path));
   await run(program);
