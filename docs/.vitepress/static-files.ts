@@ -7,7 +7,6 @@ import { root } from './pages.ts';
 const folders: Readonly<Record<string, string>> = {
   '/images/': 'docs/images/',
   '/playground/': 'packages/playground/dist/',
-  '/reports/': 'docs/reports/',
 };
 
 /** Files of the repository that pages link to, by their place on the site. */

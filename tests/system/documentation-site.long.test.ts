@@ -20,7 +20,7 @@ test('the documentation is a site whose links lead somewhere, and which needs no
     .filter((entry) => entry.isFile())
     .map((entry) => posix.join(entry.parentPath, entry.name).slice(directory.path.length + 1));
   const pages = new Map<string, Page>();
-  for (const file of files.filter((name) => name.endsWith('.html') && !name.startsWith('reports/'))) {
+  for (const file of files.filter((name) => name.endsWith('.html'))) {
     const html = await readFile(join(directory.path, file), 'utf8');
     pages.set(file, { html, ids: new Set(attributes(html, 'id')) });
   }
