@@ -113,8 +113,8 @@ function optionOf({ title, rows, panelHeight }: Figure, notes: string[], notesTo
     ],
     legend: { left: 12, top: 40, itemGap: 28, itemWidth: 36, textStyle: { color: ink, fontSize: 13 } },
     grid: panels.map(({ grid }) => grid),
-    xAxis: panels.map(({ x }, index) => axisOf(x, index, 28)),
-    yAxis: panels.map(({ y }, index) => axisOf(y, index, 54)),
+    xAxis: panels.map(({ x }, index) => axisOf(x, index, 30)),
+    yAxis: panels.map(({ y }, index) => axisOf(y, index, 58)),
     series: panels.flatMap((panel, index) => panel.lines.map((line) => seriesOf(line, panel, index))),
   };
 }
@@ -128,7 +128,7 @@ function axisOf({ logBase, ...axis }: Axis, gridIndex: number, nameGap: number) 
     nameLocation: 'middle' as const,
     nameMoveOverlap: false,
     nameTextStyle: { color: ink, fontSize: 13 },
-    axisLabel: { color: faintInk, fontSize: 12 },
+    axisLabel: { color: faintInk, fontSize: 12, margin: 11 },
     axisLine: { onZero: false, lineStyle: { color: faintInk } },
     splitLine: { lineStyle: { color: '#e4e7eb' } },
   };

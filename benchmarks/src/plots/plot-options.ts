@@ -9,7 +9,7 @@ benchmarks/plots.json and the pictures in docs/images. An interrupted run change
 Options:
   --only <list>  some of availability, throughput, latency and round-trips, separated by commas;
                  throughput and latency are one measurement, so either name selects both
-  --quick        fewer and shorter measurements, to try the command in about a minute
+  --quick        fewer and shorter measurements, to try the command in one or two minutes
   --draw         draw from the stored data, without measuring
   --help`;
 
