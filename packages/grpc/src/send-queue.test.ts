@@ -38,7 +38,7 @@ for (const [way, earlierSends] of Object.entries({ early: 0, 'at the end of the 
     const note = () => calls.push(context.getStore());
     const flushed = new Promise((resolve) => queue.addFlush(() => resolve([...calls])));
     context.run('first', () => queue.add(() => note() && context.run('lower layer', () => queue.add(note))));
-    for (let hop = 0; hop < 20; hop++) await undefined;
+    for (let hop = 0; hop < 20; hop++) await Promise.resolve();
     context.run('second', () => queue.add(note));
     assert.deepEqual(await flushed, ['first', 'second', 'lower layer']);
   });

@@ -23,7 +23,7 @@ test('added keys are merged with the sorted keys of a checkpoint, also across st
     for (const [at, each] of added.entries()) assert.ok(builder.add(each, versionAt(2 + at)));
     const found = [];
     builder.build().visitHistories({ start: '', end: null }, (each) => found.push(each) > 0);
-    assert.deepEqual(found, [...new Set([...sorted, ...added])].sort());
+    assert.deepEqual(found, [...new Set<string>([...sorted, ...added])].sort());
   };
   const counts = fc.constantFrom(0, 1, 100, 4_096, 9_000);
   fc.assert(fc.property(counts, fc.array(key, { maxLength: 200, size: 'max' }), merges), {
