@@ -47,8 +47,8 @@ export const checkpointMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/index-checkpoint/restore-index.ts`,
-        find: 'addNewer(view, checkpoint.nextPosition, index, leases)',
-        replace: 'addNewer(view, checkpoint.nextPosition + 1, index, leases)',
+        find: 'addRecords(view, builder, leases, checkpoint.nextPosition)',
+        replace: 'addRecords(view, builder, leases, checkpoint.nextPosition + 1)',
       },
     ],
     detectors: [simulate(20, '--engine', 'durable-memory'), checkpointTests],

@@ -65,8 +65,9 @@ export const watchMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${watch}/cohorts.ts`,
-        find: 'if (change.revision > reached) {',
-        replace: 'if (change.revision > reached || isFull) {',
+        find: 'if (revision > reached) {',
+        replace:
+          'if (isFull && revision === reached) return { delivery, end: run.position, reached };\nif (revision > reached) {',
       },
     ],
     detectors: [simulateOnly('watchers', 100), tests(watchTests)],
