@@ -6,7 +6,7 @@ import { runInThread } from '../run/testing/run-in-thread.ts';
 
 test('a slow follower does not live on snapshots, and answers its writes', async () => {
   const { violation, trace, figures } = await runInThread(
-    { ...drawPlan(917000450, {}), slips: undefined },
+    { ...drawPlan(917000450, {}), slips: undefined, seed: 917000452 },
     'story',
   );
   assert.equal(violation, null, violation?.explanation);
