@@ -40,7 +40,7 @@ describe('simulated clusters', () => {
 describe('clients of a lock', () => {
   test('stall until their leases have expired, so that only tokens prevent two holders', async () => {
     const sum = { turns: 0, accepted: 0, overtaken: 0, sightings: 0 };
-    for (let seed = firstSeed + 40; seed < firstSeed + 60; seed += 1) {
+    for (let seed = firstSeed + 40; seed < firstSeed + 65; seed += 1) {
       const plan = drawPlan(seed, {});
       if (plan.locks.clients === 0) continue;
       const { violation, figures } = await runInThread(plan, 'off');
