@@ -14,6 +14,12 @@ const roundsMax = 4;
 /** The most leases that one entry ends. Larger batches would save hardly anything. */
 const entryMaxLeases = 32;
 
+/**
+ * A renewal that waits for the log. `isLogged` says that it has proposed a checkpoint with the whole TTL, and that no end of
+ * the lease was proposed after that checkpoint.
+ */
+export type PendingRenewal = { readonly id: bigint; isLogged: boolean };
+
 /** The part of the driver that is used here. */
 type LeaseExpiryDriver = Pick<
   Driver,
@@ -36,6 +42,7 @@ export class LeaseExpiry {
   readonly #grants: UnappliedGrants;
   readonly #leaseClock: Pick<Clock, 'monotonicMs'>;
   readonly #rounds = new Set<Promise<void>>();
+  readonly #renewals = new Map<bigint, Set<PendingRenewal>>();
 
   constructor(
     driver: LeaseExpiryDriver,
@@ -58,6 +65,19 @@ export class LeaseExpiry {
       const done = this.#continue(term, round).finally(() => this.#rounds.delete(done));
       this.#rounds.add(done);
     }
+  }
+
+  /**
+   * Clears the renewal's `isLogged` whenever the end of its lease is proposed, until the returned function is called. The
+   * timekeeper cannot tell of that end: it forgets a lease that loses its last key, although the end still follows in the log.
+   */
+  track(renewal: PendingRenewal): () => void {
+    const renewals = this.#renewals.get(renewal.id) ?? new Set();
+    this.#renewals.set(renewal.id, renewals.add(renewal));
+    return () => {
+      renewals.delete(renewal);
+      if (renewals.size === 0) this.#renewals.delete(renewal.id);
+    };
   }
 
   /** Resolves when no work is left. The member must have stopped. */
@@ -131,6 +151,7 @@ export class LeaseExpiry {
 
   async #endInOneEntry(term: Term, leases: readonly ExpiredLease[]): Promise<void> {
     const ids = leases.map(({ id }) => id);
+    for (const id of ids) for (const renewal of this.#renewals.get(id) ?? []) renewal.isLogged = false;
     const [id] = ids;
     try {
       await this.#propose(
