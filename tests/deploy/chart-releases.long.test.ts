@@ -22,7 +22,7 @@ describe('releases of the Helm chart', { skip: missingKubernetes || missingRelea
   let namespace: string;
 
   before(async () => {
-    const store = parts.use(await TestCluster.start({ size: 1, secure: false }));
+    const store = parts.use(await TestCluster.start({ members: 1, secure: false }));
     plane = parts.use(
       await ControlPlane.start({
         host: '127.0.0.1',

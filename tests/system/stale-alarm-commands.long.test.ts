@@ -76,7 +76,7 @@ test('every command explains the alarm STALE, and root clears it after a restart
     assert.match(await run('get old --timeout=2s', 1), guide),
   );
   assert.match(await run('member list --timeout=2m', 0), /m3/);
-  if (!missingCommand('etcdctl')) {
+  if (!missingCommand('etcdctl', 'etcd-client')) {
     const flags = [`--endpoints=${first.clientUrl}`, '--user=root:secret', '--command-timeout=2m'];
     const { stdout, stderr } = await runCommand('etcdctl', [...flags, 'alarm', 'list']);
     assert.match(stdout, /alarm:(100|STALE)/, stderr);

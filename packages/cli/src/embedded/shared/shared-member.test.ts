@@ -231,7 +231,7 @@ test('a host hands over to a process with a backup, and the backup gets the writ
   await open({ backupUrl: url, settings: { 'backup-upload-interval': '1s' }, ...loggerOf('service') });
   await other.client.put('after', 'kept', { held, ...patient });
   assert.deepEqual([events, warnings], [['plain', 'plain stopped', 'service'], []]);
-  const { revision } = await other.client.get('after', patient);
+  const { modRevision: revision } = await other.client.get('after', patient);
   for (let attempt = 0; ; attempt += 1) {
     const dataDir = join(directory, `restored-${attempt}`);
     const [result] = await Promise.allSettled([restoreMemberAt({ dataDir }, { url, revision })]);

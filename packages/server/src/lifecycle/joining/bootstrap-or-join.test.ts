@@ -188,7 +188,7 @@ describe('a member without data', () => {
       clock: new SystemClock(),
       logger: new RecordingLogger(),
       signal: undefined,
-      listenMs: 0,
+      limits: { listenMs: 0 },
     });
     assert.equal(found, null);
   });
