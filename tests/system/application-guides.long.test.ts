@@ -53,7 +53,7 @@ test('counters, typed values, live values and a moved key', async () => {
 });
 
 test("Redis' sets, hashes and lists", async () => {
-  const guide = new Guide('docs/guides/values.md', directory.path, ports);
+  const guide = new Guide('docs/guides/replace-redis.md', directory.path, ports);
   const [sets, lists] = guide.blocks('SADD', 'RPUSH');
   assert.equal(await outputOf(guide, sets), 'true\ntrue\n1\nada\nAda\nlogins 5\nname Ada\n');
   assert.equal(await member.client.count({ prefix: 'profiles/7/' }), 0);
