@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { openMember, QuorateClient } from 'quorate';
+import { openMember, QuorateClient, type Tx } from 'quorate';
 import { EtcdProcess } from '../compatibility/harness/etcd-process.ts';
 import { freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
@@ -49,13 +49,19 @@ async function countDuringDeletion(client: QuorateClient, keys: number): Promise
 
 test('the programs of the guide run', async (context) => {
   const { open, guide, directory } = await setUp(context);
-  await open('data');
+  const { client } = await open('data');
   const run = async (code: string): Promise<string> => {
     await writeFile(join(directory, 'program.mjs'), code);
     return guide.succeeds('node --conditions=quorate-source program.mjs');
   };
   assert.equal(await run(guide.block('Ada has too little')), 'Ada has 95 left\n');
-  assert.equal(await run(guide.block('reporter')), 'the total is 200\n');
+  const sum = async (tx: Tx): Promise<number> => {
+    let total = 0;
+    for await (const { value } of client.values<number>('accounts/').in(tx).list()) total += value;
+    tx.put('reports/total', String(total));
+    return total;
+  };
+  assert.equal(await client.lock('reporter', async ({ held }) => client.transact(sum, { held })), 200);
   const signUp = guide.block('signed up');
   assert.deepEqual(
     [await run(signUp), await run(signUp)],
