@@ -54,7 +54,12 @@ test('counters, typed values, live values and a moved key', async () => {
 
 test("Redis' sets, hashes and lists", async () => {
   const guide = new Guide('docs/guides/replace-redis.md', directory.path, ports);
-  const [sets, lists] = guide.blocks('SADD', 'RPUSH');
+  const [sets, lists] = guide.blocks('SADD', 'RPUSH').map(
+    (code) => `import { QuorateClient } from 'quorate';
+      const client = new QuorateClient({ endpoints: ['127.0.0.1:${ports[2379]}'] });
+      ${code}
+      await client.close();`,
+  );
   assert.equal(await outputOf(guide, sets), 'true\ntrue\n1\nada\nAda\nlogins 5\nname Ada\n');
   assert.equal(await member.client.count({ prefix: 'profiles/7/' }), 0);
   assert.equal(await outputOf(guide, lists), "/home [ '/cart', '/pay' ]\n");

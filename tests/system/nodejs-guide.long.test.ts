@@ -87,7 +87,8 @@ test('grow from one member to three', async (context) => {
   const alone = await openMember({ dataDir: './data' });
   await alone.client.put('greeting', 'hello', patient);
   await alone.close();
-  const [once, always] = guide.blocks('members: { default:', 'const dataDir =');
+  const [once, withSecret] = guide.blocks('members: { default:', 'dataDir: name ===');
+  const always = withSecret.replace("clusterSecret: 'cluster.secret'", 'joins: true');
   await run(once);
   for (const _start of ['the first', 'a later one']) {
     await expectWhole(await Promise.all(['default', 'b', 'c'].map(async (name) => run(always, { name }))));
