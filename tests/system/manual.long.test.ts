@@ -73,16 +73,12 @@ test('set up TLS', { skip: missingCommand('openssl', 'openssl') }, async () => {
       return `127.0.0.1:${base + 2 * (Number(host) - 1) + (Number(port) - 2379)}`;
     });
   const guide = new Guide('docs/operating/security.md', directory.path);
-  const [create, forBrowser, ofSecurity] = guide.blocks('certs create', 'pkcs12', 'name: n1');
+  const [create, forBrowser, ofFirst] = guide.blocks('certs create', 'pkcs12', 'name: n1');
   await guide.succeeds(onLoopback(create));
   await guide.succeeds(`${forBrowser.trim()} -passout pass:secret`);
 
-  const ofReference = new Guide('docs/reference/configuration.md').block('name: n1');
   // Two of three are a majority.
-  for (const [number, ofFirst] of [
-    [1, ofSecurity],
-    [2, ofReference],
-  ] as const) {
+  for (const number of [1, 2]) {
     const configuration = ofFirst
       .replace('name: n1', `name: n${number}`)
       .replaceAll('[https://10.0.0.1', `[https://10.0.0.${number}`)

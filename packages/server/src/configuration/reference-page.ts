@@ -33,26 +33,7 @@ is wrong, the member says what to do and does not start. An unknown key in the f
 it is [unsafe](etcd-flags.md). \`quorate serve --help\` explains when to change each option.
 A size is a number of bytes, or has a binary unit: \`8GiB\`, or \`8Gi\` as in Kubernetes. A fraction such as \`1.2Gi\` is rounded up to whole bytes.
 
-Start all initial members with the same \`initial-cluster\`. This is the configuration file of the first:
-
-\`\`\`yaml
-name: n1
-data-dir: /var/lib/quorate
-listen-client-urls: [https://10.0.0.1:2379]
-listen-peer-urls: [https://10.0.0.1:2380]
-initial-cluster:
-  n1: https://10.0.0.1:2380
-  n2: https://10.0.0.2:2380
-  n3: https://10.0.0.3:2380
-cert-file: /etc/quorate/n1.crt
-key-file: /etc/quorate/n1.key
-trusted-ca-file: /etc/quorate/ca.crt
-peer-cert-file: /etc/quorate/n1.crt
-peer-key-file: /etc/quorate/n1.key
-peer-trusted-ca-file: /etc/quorate/ca.crt
-\`\`\`
-
-[Security](../operating/security.md) says how to make the certificates.
+Start all initial members with the same \`initial-cluster\`. [Secure a cluster](../operating/security.md#set-up-tls) has a complete configuration file.
 
 The ids of the cluster and its members are derived from \`initial-cluster\` and \`initial-cluster-token\` at the first
 start. Afterwards the data directory says who belongs to the cluster: change members with \`quorate member\`. A member
