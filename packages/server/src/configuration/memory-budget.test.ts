@@ -12,7 +12,10 @@ function poolsInMib(budgetMib: number): number[] {
 }
 
 test('the manual has the shares and the maxima of the pools, and the shares are the whole budget', () => {
-  const page = readFileSync(new URL('../../../../docs/internals/enforcing-limits.md', import.meta.url), 'utf8');
+  const page = readFileSync(
+    new URL('../../../../docs/internals/enforcing-limits.md', import.meta.url),
+    'utf8',
+  );
   const rows = [...page.matchAll(/\| (\d+) % \| (\d+) MiB \|/g)];
   const column = (index: number): number[] => rows.map((row) => Number(row[index]));
   assert.deepEqual(column(1), poolsInMib(100));
