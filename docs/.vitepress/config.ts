@@ -6,6 +6,7 @@ import { repositoryLinks } from './links.ts';
 import { sidebar } from './navigation.ts';
 import { excluded, pageOf, root } from './pages.ts';
 import { repositoryUrl } from './repository.ts';
+import { searchOptions } from './search.ts';
 import { copyStaticFiles, serveStaticFiles } from './static-files.ts';
 
 const logo = readFileSync(join(root, 'docs/images/logo.svg'), 'utf8');
@@ -42,20 +43,7 @@ export default defineConfig({
     outline: [2, 3],
     search: {
       provider: 'local',
-      // Pages for users come before those for developers, and the beginning of a guide before a method of the same name.
-      options: {
-        miniSearch: {
-          searchOptions: {
-            boostDocument: (id: string, _term: string, section?: Record<string, unknown>) => {
-              if (/\/(DESIGN|FORMAT|internals|decisions)\b/.test(id)) return 0.5;
-              // The definition of a term comes before other headings that mention it.
-              if (id.includes('/getting-started/concepts')) return 1.25;
-              const headingsAbove = section?.['titles'] as readonly string[] | undefined;
-              return id.includes('/guides/') && headingsAbove?.length === 0 ? 3 : 1;
-            },
-          },
-        },
-      },
+      options: { miniSearch: { searchOptions } },
     },
     ...(repositoryUrl === undefined ? {} : { socialLinks: [{ icon: 'git', link: repositoryUrl }] }),
     footer: { message: 'Apache License 2.0' },
