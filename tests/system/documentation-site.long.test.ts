@@ -1,13 +1,40 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { launchChromium, noBrowser, openTab } from './harness/chromium.ts';
 import { runCommand } from './harness/command.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 /** A page that other files of the site can link to. */
 type Page = { readonly html: string; readonly ids: ReadonlySet<string> };
+
+/** Words that users bring from other systems or from a problem, and the section that each must find first. */
+const firstHits = {
+  mutex: 'guides/locks.html#locks-and-fencing-tokens',
+  'disk full': 'operating/space.html#the-disk-is-full',
+  redlock: 'guides/replace-redis.html#redis-commands',
+  hset: 'guides/replace-redis.html#sets-and-hashes',
+  'session store': 'guides/recipes.html#fastify-sessions',
+  'optimistic locking': 'guides/values.html#write-only-if-nothing-has-changed',
+  'high availability': 'getting-started/concepts.html#members-and-majorities',
+  'out of memory': 'operating/troubleshooting.html#out-of-memory',
+  'encryption at rest': 'operating/security.html#encrypt-data-at-rest',
+  'deleted by mistake': 'operating/undo.html#undo-a-mistake',
+  sharding: 'operating/sizing.html#when-one-cluster-is-not-enough',
+};
+
+/** Other sections score almost as well for these words, so the right one need only be among the first three. */
+const earlyHits = {
+  'job stuck': 'operating/stuck-jobs.html#when-a-job-is-stuck',
+  'rate limit': 'guides/recipes.html#fastify-rate-limit',
+  'pub/sub': 'guides/recipes.html#publish-and-subscribe',
+  cron: 'guides/jobs.html#jobs-that-run-once-in-a-cluster',
+  'add node': 'operating/members.html#add-a-member',
+  ssl: 'operating/security.html#secure-a-cluster',
+  rbac: 'operating/authentication.html#permissions',
+  downgrade: 'operating/upgrades.html#roll-back',
+};
 
 test('the documentation is a site whose links lead somewhere, and which needs no other host', async (context) => {
   await using directory = await TemporaryDirectory.create();
@@ -71,7 +98,43 @@ test('the documentation is a site whose links lead somewhere, and which needs no
       assert(hits[word].includes(link), `"${word}" finds ${hits[word].join(', ')}, but not ${link}`);
     }
   });
+
+  await context.test("a user's words find a user's page", { skip: noBrowser }, async (subtest) =>
+    checkUsersWords(subtest, directory.path),
+  );
+  await context.test('the sidebar has the parts and topics of the index, in its order', () => {
+    checkSidebar(pages.get('manual.html')?.html ?? '');
+  });
 });
+
+async function checkUsersWords(context: TestContext, site: string): Promise<void> {
+  const hits = await firstThreeHits(site, Object.keys({ ...firstHits, ...earlyHits }));
+  for (const [words, [first]] of Object.entries(hits)) {
+    context.diagnostic(`${words}: ${first}`);
+    assert.match(first, /^\/below\/(getting-started|guides|operating|reference|api)\//, words);
+  }
+  for (const [words, link] of Object.entries(firstHits))
+    assert.equal(hits[words][0], `/below/${link}`, words);
+  for (const [words, link] of Object.entries(earlyHits)) {
+    assert(
+      hits[words].includes(`/below/${link}`),
+      `"${words}" finds ${hits[words].join(', ')}, but not ${link}`,
+    );
+  }
+}
+
+/** `index` is the built page of the manual's index. Its parts are headings, and its topics begin the rows of tables. */
+function checkSidebar(index: string): void {
+  const texts = (pattern: RegExp): string[] =>
+    [...index.matchAll(pattern)].map(([, text = '']) => text.trim());
+  const topics = texts(/<(?:h2 id=[^>]+|tr><td)>([^<]+)/g);
+  const groups = texts(/<h[23] class="text"[^>]*><bdi[^>]*>([^<]+)/g);
+  assert.ok(topics.length > 20, `only ${topics.length} topics`);
+  assert.deepEqual(
+    groups.filter((group) => topics.includes(group)),
+    topics,
+  );
+}
 
 /** The first three links that the search of a built site shows, for each word. */
 async function firstThreeHits(site: string, words: readonly string[]): Promise<Record<string, string[]>> {
