@@ -13,6 +13,7 @@ type Page = { readonly html: string; readonly ids: ReadonlySet<string> };
 const firstHits = {
   mutex: 'guides/locks.html#locks-and-fencing-tokens',
   'disk full': 'operating/space.html#the-disk-is-full',
+  'job ran twice': 'guides/bullmq.html#stalled-jobs',
   redlock: 'guides/replace-redis.html#redis-commands',
   hset: 'guides/replace-redis.html#sets-and-hashes',
   'session store': 'guides/recipes.html#fastify-sessions',
