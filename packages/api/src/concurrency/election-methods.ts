@@ -11,7 +11,7 @@ import { changesData, readsData } from '../rules.ts';
 import { concurrencyFailure } from '../errors/error-table.ts';
 import { headerAt, type Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
-import { waitForTurn, leaseOrNew } from './wait-for-turn.ts';
+import { waitForOwnership, leaseOrNew } from './wait-for-ownership.ts';
 import { keyChanges } from './key-changes.ts';
 import { type TakenTicket, OwnershipQueue, type Ticket } from './ownership-queue.ts';
 import { type WaitingCall, type WaitingParts } from './waiting-call.ts';
@@ -82,7 +82,7 @@ async function campaign(
     const owner = await leaseOrNew(member, lease, waiting);
     const ticket = await queue.enter(owner, value, waiting.uninterruptibleCall());
     await bringValue(queue, ticket, owner, value, waiting);
-    const header = await waitForTurn(queue, ticket, waiting);
+    const header = await waitForOwnership(queue, ticket, waiting);
     return { header, leader: { name, key: ticket.key, rev: ticket.revision, lease: owner } };
   } finally {
     waiting.close();

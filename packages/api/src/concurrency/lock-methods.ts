@@ -4,7 +4,7 @@ import { changesData } from '../rules.ts';
 import { execute } from '../execute.ts';
 import { completeHeader, type Member } from '../member.ts';
 import { OwnershipQueue } from './ownership-queue.ts';
-import { waitForTurn, leaseOrNew } from './wait-for-turn.ts';
+import { waitForOwnership, leaseOrNew } from './wait-for-ownership.ts';
 import { type WaitingCall, type WaitingParts } from './waiting-call.ts';
 
 const { methods } = lockService;
@@ -41,7 +41,7 @@ async function lock(
     const queue = new OwnershipQueue(member, name, 'session-expired');
     const owner = await leaseOrNew(member, lease, waiting);
     const ticket = await queue.enter(owner, new Uint8Array(0), waiting.uninterruptibleCall());
-    const header = await waitForTurn(queue, ticket, waiting);
+    const header = await waitForOwnership(queue, ticket, waiting);
     return { header, key: ticket.key };
   } finally {
     waiting.close();

@@ -82,7 +82,7 @@ export class OwnershipQueue {
    * Resolves when the ticket is first in the queue, with the header of the read that showed it. Rejects if `waiting`
    * has a failure, if the ticket is lost, or if the user may no longer read the queue and write the ticket's key.
    */
-  async awaitTurn(ticket: Ticket, waiting: WaitingCall): Promise<ResponseHeader | undefined> {
+  async waitUntilFirst(ticket: Ticket, waiting: WaitingCall): Promise<ResponseHeader | undefined> {
     const { key, rangeEnd } = this.range;
     waiting.requirePermission(
       (rights) =>

@@ -20,13 +20,13 @@ export async function leaseOrNew(member: Member, lease: bigint, waiting: Waiting
  * know its key. If the server stops, the ticket is kept, so that the client can continue to wait at another member. An
  * error has the outcome `none` only if the call leaves the queue unchanged.
  */
-export async function waitForTurn(
+export async function waitForOwnership(
   queue: OwnershipQueue,
   ticket: TakenTicket,
   waiting: WaitingCall,
 ): Promise<ResponseHeader | undefined> {
   try {
-    return await queue.awaitTurn(ticket, waiting);
+    return await queue.waitUntilFirst(ticket, waiting);
   } catch (error) {
     const isKept = waiting.failure?.status === 'unavailable';
     // The user may have lost the permission to delete the key, which would then block everybody behind it.
