@@ -572,6 +572,20 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     },
   },
   {
+    releases: ['1.0.0'],
+    file: 'bullmq-busy-workers.long.test.ts',
+    kind: 'no-promise',
+    reason: 'The test counts the calls of the internal class `Breathers`, which is now `FetchPause`.',
+    tests: {
+      'asks for no pause because of the late ends of its own worker': [
+        {
+          replace: "Breathers.prototype, 'take'",
+          with: "(await import('./bullmq/locks/fetch-pause.ts')).FetchPause.prototype, 'wait'",
+        },
+      ],
+    },
+  },
+  {
     releases: ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '1.0.0'],
     file: 'method-options.test.ts',
     kind: 'no-promise',

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DelayedError, type JobsOptions, type WorkerOptions } from 'bullmq';
 import { type TestCluster, withTestCluster } from 'quorate/testing';
-import { Breathers } from './bullmq/claims/breathers.ts';
+import { FetchPause } from './bullmq/locks/fetch-pause.ts';
 import { jobsOf } from './testing/bullmq-operations.ts';
 import { root, startProducer } from './testing/queue-outages.ts';
 import { type Processor, SimulatedProgram } from './testing/simulated-program.ts';
@@ -321,7 +321,7 @@ describe("the check for a dead BullMQ worker's jobs", () => {
 
   it('asks for no pause because of the late ends of its own worker', async (context) => {
     const slow = new SlowProcesses(context);
-    const pauses = context.mock.method(Breathers.prototype, 'take');
+    const pauses = context.mock.method(FetchPause.prototype, 'wait');
     await withTestCluster({}, async (cluster) => {
       const { call } = await startProducer(cluster);
       await call(async (queue) => queue.addBulk(jobsOf(100)));

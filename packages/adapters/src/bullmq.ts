@@ -1,7 +1,7 @@
 import { OptionNames } from '@quorate/client/internal';
 import type { IQueueBackend } from 'bullmq';
 import { QuorateBackend } from './bullmq/backend.ts';
-import { Breathers } from './bullmq/claims/breathers.ts';
+import { FetchPause } from './bullmq/locks/fetch-pause.ts';
 import { storeOf } from './bullmq/store/prefix.ts';
 import { Queues } from './bullmq/queues.ts';
 import { adapterNames, type AdapterOptions, adapterSpellings } from './key-space.ts';
@@ -55,7 +55,7 @@ export function quorateBackend(options: QuorateBackendOptions): QuorateBackendFa
       ? null
       : Math.min(Math.ceil(positiveNumber('timeoutMs', timeoutMs, 'milliseconds')), 2 ** 31 - 1);
   const timeouts = { totalMs: requestMs ?? 15_000, requestMs };
-  const queues = new Queues(store, timeouts, Breathers.of(client));
+  const queues = new Queues(store, timeouts, FetchPause.of(client));
   return (name, settings, { blocking, withBlockingConnection } = {}) =>
     new QuorateBackend(
       queues,

@@ -141,12 +141,12 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   ): Promise<string | null> {
     const advancing = advanceScheduler(this.queue, iterationOf(id, nextOfPattern, jobOptions), producerId);
     // BullMQ makes this call between the claim of a scheduler's job and its start.
-    return this.renewals.holdUp(this.submit(advancing));
+    return this.renewals.renewDuring(this.submit(advancing));
   }
 
   /** BullMQ also makes this call between a claim and the job's start, if the scheduler's id has many colons. */
   override async isJobScheduler(id: string): Promise<boolean> {
-    return this.renewals.holdUp(super.isJobScheduler(id));
+    return this.renewals.renewDuring(super.isJobScheduler(id));
   }
 
   async removeJobScheduler(id: string): Promise<number> {
@@ -325,7 +325,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   #fixEventsStart(): Promise<number> {
-    return (this.#eventsStart ??= this.readPatiently(this.ended, async (reader) => reader.revision()).catch(
+    return (this.#eventsStart ??= this.readThroughOutages(this.ended, async (reader) => reader.revision()).catch(
       (error: unknown) => {
         this.#eventsStart = null;
         throw error;

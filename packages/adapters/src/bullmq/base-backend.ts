@@ -89,12 +89,12 @@ export abstract class BaseBackend extends EventEmitter {
     this.closing ??= (async () => {
       const calls = Promise.allSettled(this.#calls.keys());
       if (this.#role === 'producer' && !force) await calls;
-      else if (!force) await briefly(calls);
+      else if (!force) await waitBriefly(calls);
       this.#ending.abort(connectionClosed());
       for (const giveUp of this.#calls.values()) giveUp();
       this.queues.finishChecks.dropClosed();
       const unregistered = this.#registration?.then(async (registration) => registration?.close());
-      await briefly(Promise.all([unregistered, this.queues.cleanedUp(this.queue)]));
+      await waitBriefly(Promise.all([unregistered, this.queues.cleanedUp(this.queue)]));
       this.emit('close');
     })();
     return this.closing;
@@ -144,10 +144,10 @@ export abstract class BaseBackend extends EventEmitter {
   /** Runs requests at once, within a producer's time or through a worker's outages. */
   protected async outsideLane<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result> {
     if (this.role === 'producer') return this.queues.read(this.queue, query);
-    return this.readPatiently(this.ended, query);
+    return this.readThroughOutages(this.ended, query);
   }
 
-  protected async readPatiently<Result>(
+  protected async readThroughOutages<Result>(
     signal: AbortSignal,
     query: (reader: QueueReader) => Promise<Result>,
   ): Promise<Result> {
@@ -158,7 +158,7 @@ export abstract class BaseBackend extends EventEmitter {
 }
 
 /** Waits for a promise, but not so long that an outage could hang a shutdown. */
-export async function briefly(promise: Promise<unknown>): Promise<void> {
+export async function waitBriefly(promise: Promise<unknown>): Promise<void> {
   const done = new AbortController();
   try {
     await Promise.race([promise, pause(shutdownWaitMs, done.signal)]);

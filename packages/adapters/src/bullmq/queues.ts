@@ -1,5 +1,5 @@
 import type { QuorateClient } from '@quorate/client';
-import type { Breathers } from './claims/breathers.ts';
+import type { FetchPause } from './locks/fetch-pause.ts';
 import { trimEvents } from './waits/events.ts';
 import { FinishChecks } from './waits/finish-checks.ts';
 import { applyRetention, type Retention } from './operations/retention.ts';
@@ -28,7 +28,7 @@ const rememberedLanesMax = 64;
 /** What the backends of one factory share: a lane for each busy queue and role, and the cleanups that follow commits. */
 export class Queues {
   readonly client: QuorateClient;
-  readonly breathers: Breathers;
+  readonly fetchPause: FetchPause;
   readonly finishChecks: FinishChecks = new FinishChecks(this);
   /** The queries of workers wait through outages, so they must not hold up those of producers. */
   readonly readGates: Readonly<Record<Role, ReadGate>> = {
@@ -43,9 +43,9 @@ export class Queues {
   /** The running cleanups, by queue and then by kind. */
   readonly #cleanups = new Map<string, Map<string, Promise<void>>>();
 
-  constructor(client: QuorateClient, timeouts: ProducerTimeouts, breathers: Breathers) {
+  constructor(client: QuorateClient, timeouts: ProducerTimeouts, fetchPause: FetchPause) {
     this.client = client;
-    this.breathers = breathers;
+    this.fetchPause = fetchPause;
     this.#timeouts = timeouts;
   }
 

@@ -1,6 +1,6 @@
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq';
 import { BaseBackend } from './base-backend.ts';
-import { concurrencyOf, limitedFor } from './operations/claim.ts';
+import { concurrencyOf, limitedFor } from './operations/fetch.ts';
 import { holderIn } from './operations/deduplication.ts';
 import { toJobJson } from './operations/job-table.ts';
 import * as queries from './queries.ts';

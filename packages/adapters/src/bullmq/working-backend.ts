@@ -6,21 +6,21 @@ import type {
   MoveToWaitingChildrenOpts,
   RetryJobOpts,
 } from 'bullmq';
-import { renewClaims } from './claims/renew-claims.ts';
-import { type ClaimRequest, Renewals } from './claims/renewals.ts';
-import { StalledCheck } from './claims/stalled-check.ts';
+import { renewLocks } from './locks/renew-locks.ts';
+import { type LockRequest, Renewals } from './locks/renewals.ts';
+import { StalledCheck } from './locks/stalled-check.ts';
 import { waitForJob, type WakeUp } from './waits/wait-for-job.ts';
-import { briefly, shutdownWaitMs, type TrackedCall } from './base-backend.ts';
+import { waitBriefly, shutdownWaitMs, type TrackedCall } from './base-backend.ts';
 import { updateProgress } from './operations/changes.ts';
-import { type Claimant, claimJob, type Next } from './operations/claim.ts';
+import { type Fetcher, fetchJob, type Fetched } from './operations/fetch.ts';
 import {
   awaitChildren,
   delayJob,
   type Finish,
   finishJob,
-  type Following,
+  type NextFetch,
   type Held,
-  type NextClaimant,
+  type NextFetcher,
   retryJob,
   returnJob,
 } from './operations/finish.ts';
@@ -38,16 +38,16 @@ const promotionStepsMax = 64;
  * The answer of an end that has not looked for a next job. For an empty array, BullMQ's worker would emit `drained`. This is no
  * array to `Array.isArray`, so the worker just claims again, but a program that takes the answer apart finds it empty.
  */
-const notClaimed = Object.freeze(Object.create([])) as [];
+const notFetched = Object.freeze(Object.create([])) as [];
 
-type Request = Claimant & ClaimRequest;
-type Moved = { result: Next | []; finishedOn: number };
+type Request = Fetcher & LockRequest;
+type Moved = { result: Fetched | []; finishedOn: number };
 type FailureFields = { readonly failedReason?: unknown; readonly stacktrace?: string };
 
 /** The methods of BullMQ's backend that claim, hold and finish jobs. `IQueueBackend` has their contracts. */
 export abstract class WorkingBackend extends ReadingBackend {
   protected readonly renewals: Renewals = new Renewals(
-    { renew: async (renewals) => this.outsideLane(async (reader) => renewClaims(reader, renewals)) },
+    { renew: async (renewals) => this.outsideLane(async (reader) => renewLocks(reader, renewals)) },
     this.settings,
     this.ended,
   );
@@ -71,24 +71,24 @@ export abstract class WorkingBackend extends ReadingBackend {
 
   async waitForJob(seconds: number): Promise<WakeUp | null> {
     const { signal } = this.#blocking;
-    const wakeUp = await this.readPatiently(signal, async (reader) => waitForJob(reader, seconds * 1_000));
+    const wakeUp = await this.readThroughOutages(signal, async (reader) => waitForJob(reader, seconds * 1_000));
     // Without an error, BullMQ would claim one more job.
     signal.throwIfAborted();
     return wakeUp;
   }
 
-  async moveToActive(token: string, name?: string): Promise<Next> {
+  async moveToActive(token: string, name?: string): Promise<Fetched> {
     const { signal } = this.#blocking;
     // As with Redis, a worker appears in `getWorkers` before it takes its first job.
-    await (this.#started ??= briefly(this.waitUntilReady()));
-    const claiming = async (): Promise<Next> => {
-      if (this.queues.breathers.areWanted) await this.queues.breathers.take();
+    await (this.#started ??= waitBriefly(this.waitUntilReady()));
+    const fetching = async (): Promise<Fetched> => {
+      if (this.queues.fetchPause.isRequested) await this.queues.fetchPause.wait();
       for (let step = 1; ; step += 1) {
-        const next = await this.#claimStep(this.#claimant(token, name), step >= promotionStepsMax, signal);
+        const next = await this.#fetchStep(this.#fetcher(token, name), step >= promotionStepsMax, signal);
         if (next !== null || signal.aborted) return next ?? [null, 0, 0, 0];
       }
     };
-    const next = await this.renewals.holdUp(claiming());
+    const next = await this.renewals.renewDuring(fetching());
     if (next[0] === null) this.renewals.noteAllStarted();
     return next;
   }
@@ -127,18 +127,18 @@ export abstract class WorkingBackend extends ReadingBackend {
     delay: number,
     token = noToken,
     options: MoveToDelayedOpts = {},
-  ): Promise<Next | []> {
+  ): Promise<Fetched | []> {
     const changes = failureOf(options.fieldsToUpdate);
-    const request = options.fetchNext ? this.#claimant(token) : null;
-    const next = this.#nextClaimant(request);
-    const following = await this.#end(id, token, (held) =>
+    const request = options.fetchNext ? this.#fetcher(token) : null;
+    const next = this.#nextFetcher(request);
+    const nextFetch = await this.#commitFinish(id, token, (held) =>
       delayJob(held, { from, delay }, { changes, countsAttempt: !options.skipAttempt, next }),
     );
-    return this.#handOver(following, request);
+    return this.#nextJobAfter(nextFetch, request);
   }
 
   async retryJob(id: string, isFirst: boolean, token = noToken, options: RetryJobOpts = {}): Promise<void> {
-    await this.#end(id, token, (held) => retryJob(held, isFirst, failureOf(options.fieldsToUpdate)));
+    await this.#commitFinish(id, token, (held) => retryJob(held, isFirst, failureOf(options.fieldsToUpdate)));
   }
 
   async moveToWaitingChildren(
@@ -146,11 +146,11 @@ export abstract class WorkingBackend extends ReadingBackend {
     token: string,
     { child }: MoveToWaitingChildrenOpts = {},
   ): Promise<boolean> {
-    return this.#end(id, token, (held) => awaitChildren(held, child && `${child.queue}:${child.id}`));
+    return this.#commitFinish(id, token, (held) => awaitChildren(held, child && `${child.queue}:${child.id}`));
   }
 
   async moveJobFromActiveToWait(id: string, token = noToken): Promise<number> {
-    return this.#end(id, token, returnJob);
+    return this.#commitFinish(id, token, returnJob);
   }
 
   async extendLock(id: string, token: string, durationMs: number): Promise<number> {
@@ -173,8 +173,8 @@ export abstract class WorkingBackend extends ReadingBackend {
       {
         read: async (query) => queues.readInBackground(queue, query),
         submit: async (operation) => queues.submit(queue, 'producer', operation).result,
-        isEnding: (id) => this.renewals.isEnding(id),
-        breathers: queues.breathers,
+        isFinishing: (id) => this.renewals.isFinishing(id),
+        fetchPause: queues.fetchPause,
       },
       { stalledInterval, maxStalledCount },
     );
@@ -189,16 +189,16 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 
   /** Resolves to null if the claim must be repeated. */
-  async #claimStep(claimant: Request, mustDecide: boolean, signal: AbortSignal): Promise<Next | null> {
-    const next = await this.#claim(claimant, mustDecide, signal);
+  async #fetchStep(fetcher: Request, mustDecide: boolean, signal: AbortSignal): Promise<Fetched | null> {
+    const next = await this.#fetch(fetcher, mustDecide, signal);
     // During a shutdown, a renewal could wait through another outage.
-    return next && this.#keep(next, claimant, !signal.aborted);
+    return next && this.#trackLock(next, fetcher, !signal.aborted);
   }
 
   /** Resolves to null soon after the signal is aborted. If the claim succeeds after that, its job is put back. */
-  async #claim(claimant: Claimant, mustDecide: boolean, signal: AbortSignal): Promise<Next | null> {
-    const call = this.queues.submit(this.queue, this.role, claimJob(this.queue, claimant, mustDecide));
-    const { promise, resolve, reject } = Promise.withResolvers<Next | null>();
+  async #fetch(fetcher: Fetcher, mustDecide: boolean, signal: AbortSignal): Promise<Fetched | null> {
+    const call = this.queues.submit(this.queue, this.role, fetchJob(this.queue, fetcher, mustDecide));
+    const { promise, resolve, reject } = Promise.withResolvers<Fetched | null>();
     let waiting: AbortController | undefined;
     const giveUp = async (): Promise<void> => {
       await pause(shutdownWaitMs, (waiting = new AbortController()).signal);
@@ -207,7 +207,7 @@ export abstract class WorkingBackend extends ReadingBackend {
       resolve(null);
       const [job] = (await call.result) ?? [];
       if (job)
-        await this.queues.submit(this.queue, 'producer', returnJob(this.#held(job.id, claimant.token)))
+        await this.queues.submit(this.queue, 'producer', returnJob(this.#held(job.id, fetcher.token)))
           .result;
     };
     // If the job cannot be put back, the check for stalled jobs finds it.
@@ -232,49 +232,49 @@ export abstract class WorkingBackend extends ReadingBackend {
   ): Promise<Moved> {
     const ofWorker = this.settings[outcome.state === 'failed' ? 'removeOnFail' : 'removeOnComplete'];
     const retention = retentionOf(keep, ofWorker);
-    const request = fetchesNext ? this.#claimant(token) : null;
-    const { next, finishedOn, hasExcess } = await this.#end(job.id ?? '', token, (held) =>
+    const request = fetchesNext ? this.#fetcher(token) : null;
+    const { next, finishedOn, hasExcess } = await this.#commitFinish(job.id ?? '', token, (held) =>
       finishJob({
         ...held,
         ...outcome,
         retention,
         attemptsMax: job.opts.attempts ?? 0,
         metricsMinutes: metricsMinutesOf(this.settings.metrics),
-        next: this.#nextClaimant(request),
+        next: this.#nextFetcher(request),
       }),
     );
     if (hasExcess) this.queues.finishRetention(this.queue, outcome.state, retention, this.ended);
-    return { result: await this.#handOver(next, request), finishedOn };
+    return { result: await this.#nextJobAfter(next, request), finishedOn };
   }
 
   /** Commits an operation that ends a claim. */
-  async #end<Result>(
+  async #commitFinish<Result>(
     id: string,
     token: string,
-    ending: (held: Held) => QueueOperation<Result>,
+    operationOf: (held: Held) => QueueOperation<Result>,
   ): Promise<Result> {
     const held = this.#held(id, token);
-    const call = this.queues.submit(this.queue, this.role, ending(held));
-    return this.renewals.end(held, this.track(call), call.conflicts);
+    const call = this.queues.submit(this.queue, this.role, operationOf(held));
+    return this.renewals.renewUntilFinished(held, this.track(call), call.conflicts);
   }
 
   /** The answer of an end about the next job. */
-  async #handOver(following: Following, request: Request | null): Promise<Next | []> {
+  async #nextJobAfter(nextFetch: NextFetch, request: Request | null): Promise<Fetched | []> {
     const { signal } = this.#blocking;
     if (request === null) return [];
-    if (following === 'not-asked') return signal.aborted ? [] : notClaimed;
-    if (following !== 'undecided' && following.length === 0) return following;
+    if (nextFetch === 'not-asked') return signal.aborted ? [] : notFetched;
+    if (nextFetch !== 'undecided' && nextFetch.length === 0) return nextFetch;
     // The end has committed, so it must not reject. The worker's next claim meets a lasting error again, and reports it.
     const [next] = await Promise.allSettled([
-      following === 'undecided'
-        ? this.#claimStep(this.#claimant(request.token), false, signal)
-        : this.#keep(following, request, true),
+      nextFetch === 'undecided'
+        ? this.#fetchStep(this.#fetcher(request.token), false, signal)
+        : this.#trackLock(nextFetch, request, true),
     ]);
-    return (next.status === 'fulfilled' && next.value) || notClaimed;
+    return (next.status === 'fulfilled' && next.value) || notFetched;
   }
 
   /** Passes a claim to the renewals. Resolves to null if its job has been lost already. */
-  async #keep(next: Next, request: Request, mayWait: boolean): Promise<Next | null> {
+  async #trackLock(next: Fetched, request: Request, mayWait: boolean): Promise<Fetched | null> {
     if (next[0] === null || request.token === noToken) return next;
     return (await this.renewals.add(next[0].id, request, mayWait)) ? next : null;
   }
@@ -283,20 +283,20 @@ export abstract class WorkingBackend extends ReadingBackend {
     return { queue: this.queue, id: textOf(id), token };
   }
 
-  #claimant(token: string, name = this.settings.name): Request {
+  #fetcher(token: string, name = this.settings.name): Request {
     return {
       token,
       name,
-      lockDuration: this.renewals.claimMs,
+      lockDuration: this.renewals.lockMs,
       limiter: this.settings.limiter,
       sinceMs: performance.now(),
     };
   }
 
-  #nextClaimant(request: Request | null): NextClaimant {
+  #nextFetcher(request: Request | null): NextFetcher {
     const { signal } = this.#blocking;
-    const { breathers } = this.queues;
-    return (tx) => (signal.aborted || tx.isStarving || breathers.areWanted ? null : request);
+    const { fetchPause } = this.queues;
+    return (tx) => (signal.aborted || tx.isStarving || fetchPause.isRequested ? null : request);
   }
 }
 

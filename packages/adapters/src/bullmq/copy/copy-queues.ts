@@ -98,7 +98,7 @@ export async function copyQueues(
   const { sources, problems } = await openSources(options);
   const names = sources.map(({ keys }) => keys.name);
   // The stamps must be older than the scan for deduplication keys, which later passes do not repeat.
-  const stamps = await Promise.all(sources.map(async (source) => source.glance()));
+  const stamps = await Promise.all(sources.map(async (source) => source.readStamp()));
   const checks: Pass[] = [];
   for (const source of sources) checks.push(await readQueue(new Reading(source, names), 'check', options));
   if (checks.length > 0 && !checks.some(({ exists }) => exists))
@@ -124,8 +124,8 @@ export async function copyQueues(
   refuse('copyQueues has copied nothing', [...problems, ...ofQueues]);
 
   const checkStamps = async (): Promise<void> => {
-    const glances = await Promise.all(sources.map(async (source) => source.glance()));
-    if (glances.some(({ stamp }, index) => stamp !== stamps[index]?.stamp)) throw new SourceChanged();
+    const current = await Promise.all(sources.map(async (source) => source.readStamp()));
+    if (current.some(({ stamp }, index) => stamp !== stamps[index]?.stamp)) throw new SourceChanged();
   };
   await checkStamps();
   if (due.length > 0) {
@@ -257,7 +257,7 @@ async function readQueue(
   target?: ClosedQueue,
 ): Promise<Pass> {
   const { source } = reading;
-  const { jobs: total } = await source.glance();
+  const { jobs: total } = await source.readStamp();
   const progress = { step, queue: source.keys.name };
   const [meta, lastId] = await source.read<[string[], string | null]>(['HGETALL', 'meta'], ['GET', 'id']);
   const fields = pairsOf(meta);

@@ -112,7 +112,7 @@ export class RedisQueue {
   }
 
   async read<Replies extends unknown[]>(...commands: Command[]): Promise<Replies> {
-    return (await this.#run([commands.map((command) => this.#spell(command))]))[0] as Replies;
+    return (await this.#run([commands.map((command) => this.#toArguments(command))]))[0] as Replies;
   }
 
   /** Yields each item with the replies to its commands. It holds about 1 MiB of replies at a time. */
@@ -122,7 +122,7 @@ export class RedisQueue {
   ): AsyncGenerator<[Item, Replies], void> {
     for (let next = 0; next < items.length; ) {
       const page = items.slice(next, next + pageItems);
-      const groups = await this.#run(page.map((item) => commandsOf(item).map((each) => this.#spell(each))));
+      const groups = await this.#run(page.map((item) => commandsOf(item).map((each) => this.#toArguments(each))));
       for (const replies of groups) yield [items[next++] as Item, replies as Replies];
     }
   }
@@ -153,7 +153,7 @@ export class RedisQueue {
   }
 
   /** `stamp` changes with nearly every call that changes the queue. `jobs` includes markers. */
-  async glance(): Promise<{ readonly stamp: string; readonly jobs: number }> {
+  async readStamp(): Promise<{ readonly stamp: string; readonly jobs: number }> {
     const replies = await this.read(
       ['GET', 'id'],
       ['XREVRANGE', 'events', '+', '-', 'COUNT', 1],
@@ -163,7 +163,7 @@ export class RedisQueue {
     return { stamp: JSON.stringify(replies), jobs };
   }
 
-  #spell([name, key, ...args]: Command): string[] {
+  #toArguments([name, key, ...args]: Command): string[] {
     return [name, typeof key === 'string' ? this.#queue.toKey(key) : key.whole, ...args.map(String)];
   }
 

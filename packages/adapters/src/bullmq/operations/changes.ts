@@ -8,7 +8,7 @@ import {
   type Status,
 } from '../store/layout.ts';
 import { checkSize } from '../store/limits.ts';
-import { nearlyAlone, type QueueOperation } from '../store/queue-transaction.ts';
+import { bulkWeight, type QueueOperation } from '../store/queue-transaction.ts';
 import { moveToDelayed, moveToReady, promote } from './enqueue.ts';
 import { type Job, JobTable, parentKeyOf } from './job-table.ts';
 import { detach, parentOf, reportRetry } from './parents.ts';
@@ -142,7 +142,7 @@ export function requeueStep(keys: QueueKeys, position: Sweep, last: number): Que
   };
   const choose = ({ status }: Job, entry: string): boolean | 'end' =>
     status.state === 'delayed' ? positionOfDelayed(status) <= last : numberIn(entry) <= last || 'end';
-  return { weight: nearlyAlone, run: async (tx) => sweep(new JobTable(tx, keys), position, choose, requeue) };
+  return { weight: bulkWeight, run: async (tx) => sweep(new JobTable(tx, keys), position, choose, requeue) };
 }
 
 /** Resolves to false if the parent was not waiting for this child. */

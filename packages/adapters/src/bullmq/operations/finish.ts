@@ -2,7 +2,7 @@
 import { noToken } from '../store/given.ts';
 import { digits, type FinishedState, type Limiter, type QueueKeys, type Status } from '../store/layout.ts';
 import { getJson, type QueueOperation, type QueueTransaction } from '../store/queue-transaction.ts';
-import { claim, type Claimant, type Next, prefetchClaim, promoteDue } from './claim.ts';
+import { fetchNext, type Fetcher, type Fetched, prefetchNextJob, promoteDue } from './fetch.ts';
 import { releaseAtFinish } from './deduplication.ts';
 import { moveToDelayed, moveToReady, waitingChildrenSlot } from './enqueue.ts';
 import { type Job, JobTable } from './job-table.ts';
@@ -11,14 +11,14 @@ import { childKey, detach, hasChildren, parentOf, reportCompletion, reportFailur
 import { Refusal } from './refusals.ts';
 import { prefetchRetention, removeExcess, type Retention } from './retention.ts';
 
-/** A job, and the token with which a worker has claimed it. */
+/** A job, and the token with which a worker has fetched it. */
 export type Held = { readonly queue: QueueKeys; readonly id: string; readonly token: string };
 
 /** Returns the worker if this attempt should claim its next job. That can change while the operation waits. */
-export type NextClaimant = (tx: QueueTransaction) => Claimant | null;
+export type NextFetcher = (tx: QueueTransaction) => Fetcher | null;
 
 /** What an end has done about the worker's next job. An `undecided` claim must be repeated in a commit of its own. */
-export type Following = Next | [] | 'not-asked' | 'undecided';
+export type NextFetch = Fetched | [] | 'not-asked' | 'undecided';
 
 export type Finish = Held & {
   readonly state: FinishedState;
@@ -28,11 +28,11 @@ export type Finish = Held & {
   readonly retention: Retention;
   /** For how many minutes the metrics are kept. 0 counts nothing. */
   readonly metricsMinutes: number;
-  readonly next: NextClaimant;
+  readonly next: NextFetcher;
 };
 
 export type Finished = {
-  readonly next: Following;
+  readonly next: NextFetch;
   readonly finishedOn: number;
   readonly hasExcess: boolean;
 };
@@ -65,23 +65,23 @@ export function finishJob(finish: Finish): QueueOperation<Finished> {
     weight: (retention.count ?? 0) > 0 || retention.age !== undefined ? 7 : 5,
     prefetch: async (tx, nextRank) => {
       const queue = new JobTable(tx, finish.queue);
-      const claimant = finish.next(tx);
+      const fetcher = finish.next(tx);
       await Promise.allSettled([
         queue.load(id).then(async (job) => job && prefetchParent(job)),
-        claimant && prefetchClaim(queue, claimant, nextRank),
+        fetcher && prefetchNextJob(queue, fetcher, nextRank),
         prefetchRetention(queue, state, retention, nextRank),
         metricsMinutes !== 0 && tx.get(queue.keys.metrics(state)),
       ]);
     },
     run: async (tx) => {
       const queue = new JobTable(tx, finish.queue);
-      const hasExcess = await end(await queue.require(id, 'moveToFinished'), finish);
+      const hasExcess = await moveToFinished(await queue.require(id, 'moveToFinished'), finish);
       if (metricsMinutes !== 0) await countFinished(queue, state, metricsMinutes);
-      const claimant = finish.next(tx);
-      const next = claimant && (await claim(queue, claimant, false));
-      const isIdle = claimant === null || (next?.[0] === null && next[2] + next[3] === 0);
-      if (isIdle && (await isDrained(queue, claimant !== null))) queue.emit('drained');
-      return { next: claimant ? (next ?? 'undecided') : 'not-asked', finishedOn: tx.now, hasExcess };
+      const fetcher = finish.next(tx);
+      const next = fetcher && (await fetchNext(queue, fetcher, false));
+      const isIdle = fetcher === null || (next?.[0] === null && next[2] + next[3] === 0);
+      if (isIdle && (await isDrained(queue, fetcher !== null))) queue.emit('drained');
+      return { next: fetcher ? (next ?? 'undecided') : 'not-asked', finishedOn: tx.now, hasExcess };
     },
   };
 }
@@ -92,7 +92,7 @@ async function prefetchParent(child: Job): Promise<void> {
 }
 
 /** Resolves to true if finished jobs may be beyond the retention that this commit has not removed. */
-async function end(job: Job, { state, token, changes, retention, attemptsMax }: Finish): Promise<boolean> {
+async function moveToFinished(job: Job, { state, token, changes, retention, attemptsMax }: Finish): Promise<boolean> {
   const { queue, id } = job;
   const subject = { command: 'moveToFinished', job: id };
   if (state === 'completed') {
@@ -121,8 +121,8 @@ async function end(job: Job, { state, token, changes, retention, attemptsMax }: 
   return hasExcess;
 }
 
-async function isDrained(queue: JobTable, hasClaimed: boolean): Promise<boolean> {
-  if (hasClaimed && (await queue.meta()).fields['paused'] !== undefined) return false;
+async function isDrained(queue: JobTable, hasFetched: boolean): Promise<boolean> {
+  if (hasFetched && (await queue.meta()).fields['paused'] !== undefined) return false;
   const unfinished = ['waiting', 'active', 'prioritized'] as const;
   // The commit does not check a count, whereas other workers change the first keys all the time.
   for (const state of queue.tx.isStarving ? unfinished : [])
@@ -135,24 +135,24 @@ async function isDrained(queue: JobTable, hasClaimed: boolean): Promise<boolean>
 export function delayJob(
   held: Held,
   time: { readonly from: number; readonly delay: number },
-  { changes, countsAttempt, next }: { changes: Partial<Status>; countsAttempt: boolean; next: NextClaimant },
-): QueueOperation<Following> {
-  const delaying = onHeld(held, 'moveToDelayed', async (job): Promise<Following> => {
+  { changes, countsAttempt, next }: { changes: Partial<Status>; countsAttempt: boolean; next: NextFetcher },
+): QueueOperation<NextFetch> {
+  const delaying = onHeld(held, 'moveToDelayed', async (job): Promise<NextFetch> => {
     checkHeld(job, held.token, 'moveToDelayed');
     const attemptsMade = (job.status.attemptsMade ?? 0) + Number(countsAttempt);
     await moveToDelayed(job, time, { ...changes, attemptsMade, claim: undefined });
-    const claimant = next(job.queue.tx);
-    if (claimant === null) return 'not-asked';
-    const claimed = await claim(job.queue, claimant, false);
-    return claimed?.[0] === null ? [] : (claimed ?? 'undecided');
+    const fetcher = next(job.queue.tx);
+    if (fetcher === null) return 'not-asked';
+    const fetched = await fetchNext(job.queue, fetcher, false);
+    return fetched?.[0] === null ? [] : (fetched ?? 'undecided');
   });
   return {
     ...delaying,
     expectedReads: 4,
     prefetch: async (tx, nextRank) => {
-      const claimant = next(tx);
-      const claiming = claimant && prefetchClaim(new JobTable(tx, held.queue), claimant, nextRank);
-      await Promise.allSettled([delaying.prefetch?.(tx, nextRank), claiming]);
+      const fetcher = next(tx);
+      const fetching = fetcher && prefetchNextJob(new JobTable(tx, held.queue), fetcher, nextRank);
+      await Promise.allSettled([delaying.prefetch?.(tx, nextRank), fetching]);
     },
   };
 }

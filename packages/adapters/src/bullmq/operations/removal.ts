@@ -1,6 +1,6 @@
 // Removals. Those without a bound go in steps, each of which leaves a valid queue.
 import { childKinds, nameIn, numberIn, type QueueKeys, type State, states } from '../store/layout.ts';
-import { nearlyAlone, type QueueOperation } from '../store/queue-transaction.ts';
+import { bulkWeight, type QueueOperation } from '../store/queue-transaction.ts';
 import { releaseAtRemoval } from './deduplication.ts';
 import { isLocked, type Job, JobTable, keyOf } from './job-table.ts';
 import { detach, loadChild, purge } from './parents.ts';
@@ -44,7 +44,7 @@ export async function sweep(
 }
 
 function cleanup<Result>(keys: QueueKeys, run: (queue: JobTable) => Promise<Result>): QueueOperation<Result> {
-  return { weight: nearlyAlone, freesSpace: true, run: async (tx) => run(new JobTable(tx, keys)) };
+  return { weight: bulkWeight, freesSpace: true, run: async (tx) => run(new JobTable(tx, keys)) };
 }
 
 export function drainStep(keys: QueueKeys, position: Sweep): QueueOperation<Swept> {

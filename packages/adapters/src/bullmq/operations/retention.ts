@@ -1,12 +1,12 @@
 import { type FinishedState, nameIn, numberIn, type QueueKeys } from '../store/layout.ts';
 import type { Retention } from '../store/options.ts';
-import { nearlyAlone, type NextRank, type QueueOperation } from '../store/queue-transaction.ts';
+import { bulkWeight, type NextRank, type QueueOperation } from '../store/queue-transaction.ts';
 import { JobTable } from './job-table.ts';
 import { detach } from './parents.ts';
 
 export type { Retention };
 
-/** The most jobs that one operation removes, which leaves room in the commit for finishing a job and claiming one. */
+/** The most jobs that one operation removes, which leaves room in the commit for finishing a job and fetching one. */
 const removalsMax = 20;
 
 export async function prefetchRetention(
@@ -60,5 +60,5 @@ export function applyRetention(
   state: FinishedState,
   retention: Retention,
 ): QueueOperation<boolean> {
-  return { weight: nearlyAlone, run: async (tx) => removeExcess(new JobTable(tx, keys), state, retention) };
+  return { weight: bulkWeight, run: async (tx) => removeExcess(new JobTable(tx, keys), state, retention) };
 }

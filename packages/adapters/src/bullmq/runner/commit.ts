@@ -63,15 +63,15 @@ export async function commitBatch(batch: Batch): Promise<Attempt> {
   try {
     return (batch.contention.mayUseCache ? await tryCached(batch) : null) ?? (await commitInTurn(batch));
   } catch (error) {
-    forget(batch, 'unchecked');
+    dropCache(batch, 'unchecked');
     throw error;
   }
 }
 
 /** Drops the cache, because an attempt that did not commit at once may have read stale values. */
-function forget({ cache, contention }: LaneMemory, end: 'conflict' | 'unchecked'): void {
+function dropCache({ cache, contention }: LaneMemory, result: 'conflict' | 'unchecked'): void {
   cache.clear();
-  contention.note(end);
+  contention.note(result);
 }
 
 /**
@@ -99,7 +99,7 @@ async function tryCached(batch: Batch): Promise<Attempt | null> {
       return attempt;
     }
   }
-  forget(batch, 'unchecked');
+  dropCache(batch, 'unchecked');
   return null;
 }
 
@@ -129,10 +129,10 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
       },
       () => writes,
     );
-    if (runs > 1 || writes.length === 0) forget(batch, runs > 1 ? 'conflict' : 'unchecked');
+    if (runs > 1 || writes.length === 0) dropCache(batch, runs > 1 ? 'conflict' : 'unchecked');
     else {
       batch.cache.apply(writes, null);
-      batch.contention.note('calm');
+      batch.contention.note('uncontended');
     }
     return committed;
   } catch (error) {
@@ -196,7 +196,7 @@ async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean)
 async function commitLarge(batch: Batch): Promise<Attempt> {
   const { queue } = batch;
   let writes: readonly Write[] = [];
-  forget(batch, 'unchecked');
+  dropCache(batch, 'unchecked');
   for (let attempts = 0; attempts < largeAttemptsMax; attempts += 1) {
     const committed = await transactInTurn(
       batch,

@@ -61,7 +61,7 @@ export class Lane {
       throw new QuorateError('client-overloaded', message);
     }
     const flags = { number: this.#submitted++, withdrawal: null, isAlone: false, onlyDeletes: false };
-    const conflicts = { count: 0, lostMs: 0, hasLostStarving: false };
+    const conflicts = { count: 0, lostMs: 0, hasLostWhileStarving: false };
     const call: Pending = { ...Promise.withResolvers(), operation, conflicts, ...flags };
     if (this.#pending.push(call) === 1) void this.#drain();
     const withdraw = (reason: Error): void => {
@@ -175,7 +175,7 @@ export class Lane {
     const code = error instanceof QuorateError ? error.code : null;
     const isWorker = this.#options.timeouts === null;
     const mayFreeSpace = calls.some((call) => call.operation.freesSpace === true && !call.onlyDeletes);
-    const mayHaveOneCause = code !== null && refusalsOfOne.has(code);
+    const mayHaveOneCause = code !== null && singleOperationRefusals.has(code);
     if (calls.length > 1 && (mayHaveOneCause || (code === 'database-full' && mayFreeSpace))) {
       for (const call of calls) call.isAlone = true;
     } else if (code === 'database-full' && mayFreeSpace) {
@@ -199,7 +199,7 @@ const sizeRefusals: ReadonlySet<string> = new Set([
   'reads-too-much',
 ]);
 /** One operation can cause these refusals of a whole batch, as when a job's parent is in a queue that the user may not write. */
-const refusalsOfOne: ReadonlySet<string> = new Set([
+const singleOperationRefusals: ReadonlySet<string> = new Set([
   ...sizeRefusals,
   'permission-denied',
   'invalid-argument',

@@ -7,7 +7,7 @@ export type Conflicts = {
   count: number;
   lostMs: number;
   /** Whether it has also lost an attempt that left out all optional work. */
-  hasLostStarving: boolean;
+  hasLostWhileStarving: boolean;
 };
 
 /**
@@ -25,9 +25,9 @@ export class Starvation {
 
   /** Returns how many of the first `wanted` operations to run, and whether they should leave out optional work. */
   beginAttempt(wanted: number): { readonly count: number; readonly isStarving: boolean } {
-    const { count, lostMs, hasLostStarving } = this.#calls[0] as Conflicts;
+    const { count, lostMs, hasLostWhileStarving } = this.#calls[0] as Conflicts;
     const isStarving = count >= starvingConflictsMin && lostMs >= starvingMinMs;
-    this.#attempt = { startMs: performance.now(), count: hasLostStarving ? 1 : wanted, isStarving };
+    this.#attempt = { startMs: performance.now(), count: hasLostWhileStarving ? 1 : wanted, isStarving };
     return this.#attempt;
   }
 
@@ -37,7 +37,7 @@ export class Starvation {
     for (const call of this.#calls.slice(0, count)) {
       call.count += 1;
       call.lostMs += performance.now() - startMs;
-      call.hasLostStarving ||= isStarving;
+      call.hasLostWhileStarving ||= isStarving;
     }
     this.#attempt.count = 0;
   }

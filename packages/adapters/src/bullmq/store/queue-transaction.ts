@@ -54,7 +54,7 @@ export type QueueOperation<Result> = {
 export const batchWeightMax = 100;
 
 /** The weight of an operation that goes on until its commit is full. Only operations without reads share its batch. */
-export const nearlyAlone = batchWeightMax;
+export const bulkWeight = batchWeightMax;
 
 export function weightOf({ weight, expectedReads = 2 }: QueueOperation<unknown>): number {
   return weight ?? expectedReads;

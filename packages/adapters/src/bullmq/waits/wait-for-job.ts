@@ -1,5 +1,5 @@
 import { type KeyRange, operation, type RangePage } from '@quorate/client';
-import { concurrencyOf } from '../operations/claim.ts';
+import { concurrencyOf } from '../operations/fetch.ts';
 import { pause } from '../runner/outages.ts';
 import { digits, numberIn, parseMeta } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';

@@ -9,7 +9,7 @@ import { type Job, JobTable, toJobJson } from './job-table.ts';
 const promotionsMax = 16;
 
 /** The worker that asks for a job. */
-export type Claimant = {
+export type Fetcher = {
   readonly token: string;
   readonly name: string | undefined;
   readonly lockDuration: number;
@@ -17,34 +17,34 @@ export type Claimant = {
 };
 
 /** BullMQ's answer to a claim: the job and its id, or how long the rate limit lasts, or when the next job is due. */
-export type Next = [job: JobJson | null, id: string | 0, limitedMs: number, dueAt: number];
+export type Fetched = [job: JobJson | null, id: string | 0, limitedMs: number, dueAt: number];
 
-/** Orders the claims of one millisecond. */
-let claims = 0;
+/** Orders the fetchCount of one millisecond. */
+let fetchCount = 0;
 
 /**
  * Resolves to null if it must be repeated, as when more due jobs must be promoted first and `mustDecide` is not set. A starving
  * claim does so too, so that the ends of jobs that wait behind it in the lane can commit.
  */
-export function claimJob(
+export function fetchJob(
   keys: QueueKeys,
-  claimant: Claimant,
+  fetcher: Fetcher,
   mustDecide: boolean,
-): QueueOperation<Next | null> {
+): QueueOperation<Fetched | null> {
   return {
     expectedReads: 2,
     prefetch: async (tx, nextRank) =>
-      tx.isStarving || prefetchClaim(new JobTable(tx, keys), claimant, nextRank),
-    run: async (tx) => (tx.isStarving ? null : claim(new JobTable(tx, keys), claimant, mustDecide)),
+      tx.isStarving || prefetchNextJob(new JobTable(tx, keys), fetcher, nextRank),
+    run: async (tx) => (tx.isStarving ? null : fetchNext(new JobTable(tx, keys), fetcher, mustDecide)),
   };
 }
 
-export async function prefetchClaim(
+export async function prefetchNextJob(
   queue: JobTable,
-  { limiter }: Claimant,
+  { limiter }: Fetcher,
   nextRank: NextRank,
 ): Promise<void> {
-  const rank = nextRank('claim');
+  const rank = nextRank('fetch');
   const load = async (): Promise<void> => {
     const [{ fields }, waiting] = await Promise.all([queue.meta(), queue.first('waiting', rank + 1)]);
     if (fields['paused'] !== undefined) return;
@@ -59,14 +59,14 @@ export async function prefetchClaim(
   await Promise.allSettled([load(), queue.first('delayed', 1)]);
 }
 
-export async function claim(queue: JobTable, claimant: Claimant, mustDecide: boolean): Promise<Next | null> {
+export async function fetchNext(queue: JobTable, fetcher: Fetcher, mustDecide: boolean): Promise<Fetched | null> {
   const { tx } = queue;
   const meta = await queue.meta();
   const dueAt = await promoteDue(queue);
-  const max = meta.fields['max'] ?? claimant.limiter?.max ?? NaN;
+  const max = meta.fields['max'] ?? fetcher.limiter?.max ?? NaN;
   const limit = {
     max: optionOf(max) === undefined ? NaN : numberOf(max),
-    duration: numberOf(meta.fields['duration'] ?? claimant.limiter?.duration ?? 0),
+    duration: numberOf(meta.fields['duration'] ?? fetcher.limiter?.duration ?? 0),
   };
   const window = Number.isNaN(limit.max) ? null : await getJson<Limiter>(tx, queue.keys.limiter);
   const limitedMs = limitedFor(window, limit.max, tx.now);
@@ -92,17 +92,17 @@ export async function claim(queue: JobTable, claimant: Claimant, mustDecide: boo
       JSON.stringify({ count: isOpen ? window.count + 1 : 1, until } satisfies Limiter),
     );
   }
-  return [toJobJson(job.id, content, activate(job, claimant).status), job.id, 0, 0];
+  return [toJobJson(job.id, content, activate(job, fetcher).status), job.id, 0, 0];
 }
 
-function activate(job: Job, { token, name, lockDuration }: Claimant): Job {
+function activate(job: Job, { token, name, lockDuration }: Fetcher): Job {
   const { queue, status } = job;
   const { now } = queue.tx;
-  claims = (claims + 1) % 1e6;
+  fetchCount = (fetchCount + 1) % 1e6;
   queue.emit('active', { jobId: job.id, prev: 'waiting' });
   return queue.update(job, {
     state: 'active',
-    order: `${digits(now)}-${digits(claims, 6)}`,
+    order: `${digits(now)}-${digits(fetchCount, 6)}`,
     claim: token === noToken ? undefined : { token, deadline: now + lockDuration },
     processedOn: now,
     processedBy: name || status.processedBy,

@@ -3,7 +3,7 @@ import { isTransient, pause, pauseAfter } from '../runner/outages.ts';
 import { nameIn, type Status } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 import type { QueueOperation } from '../store/queue-transaction.ts';
-import type { Breathers } from './breathers.ts';
+import type { FetchPause } from './fetch-pause.ts';
 
 /** After an outage, living workers get this long to reconnect and renew their claims. */
 const graceMaxMs = 5_000;
@@ -22,8 +22,8 @@ export type StalledCheckAccess = {
   read<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result>;
   submit<Result>(operation: QueueOperation<Result>): Promise<Result>;
   /** Whether this worker is committing the end of that job. */
-  isEnding(id: string): boolean;
-  readonly breathers: Breathers;
+  isFinishing(id: string): boolean;
+  readonly fetchPause: FetchPause;
 };
 
 export type StalledCheckOptions = {
@@ -42,9 +42,9 @@ export class StalledCheck {
   /** The last time at which a request was slow or has failed, by `performance.now()`. */
   #outageMs = -Infinity;
   /** Before its first look, the check cannot know whether an outage has just ended. */
-  #hasLooked = false;
+  #hasScanned = false;
   /** Whether this run has a reason to pause the claims: a failed request, or an overdue claim that two reads have found unchanged. */
-  #mayPauseClaims = false;
+  #mayPauseFetching = false;
 
   constructor(access: StalledCheckAccess, options: StalledCheckOptions) {
     this.#access = access;
@@ -53,36 +53,36 @@ export class StalledCheck {
 
   /** Resolves to the ids of the jobs that it has put back. Waits through outages until the signal is aborted. */
   async run(signal: AbortSignal): Promise<string[]> {
-    this.#mayPauseClaims = false;
+    this.#mayPauseFetching = false;
     const ending = new AbortController();
     const watching = this.#watchEventLoop(ending.signal);
     try {
-      return await this.#lookThroughOutages(signal);
+      return await this.#checkThroughOutages(signal);
     } finally {
       ending.abort();
       await watching;
     }
   }
 
-  /** Asks for breathers if requests are slow and the process itself blocks. They would not help against a slow store. */
+  /** Asks for fetchPause if requests are slow and the process itself blocks. They would not help against a slow store. */
   async #watchEventLoop(signal: AbortSignal): Promise<void> {
     const startMs = performance.now();
     while (!signal.aborted) {
       const pauseMs = performance.now();
       await pause(probeIntervalMs, signal);
       const wasBlocked = performance.now() - pauseMs > probeIntervalMs + probeCreditMaxMs;
-      if (wasBlocked && this.#mayPauseClaims && this.#outageMs > startMs) this.#access.breathers.ask(this);
+      if (wasBlocked && this.#mayPauseFetching && this.#outageMs > startMs) this.#access.fetchPause.request(this);
     }
-    this.#access.breathers.end(this);
+    this.#access.fetchPause.withdraw(this);
   }
 
-  async #lookThroughOutages(signal: AbortSignal): Promise<string[]> {
+  async #checkThroughOutages(signal: AbortSignal): Promise<string[]> {
     while (!signal.aborted) {
       try {
-        return await this.#lookTwice(signal);
+        return await this.#check(signal);
       } catch (error) {
         this.#outageMs = performance.now();
-        this.#mayPauseClaims = true;
+        this.#mayPauseFetching = true;
         await pauseAfter(error, signal);
         if (!isTransient(error) && !signal.aborted) throw error;
       }
@@ -90,23 +90,23 @@ export class StalledCheck {
     return [];
   }
 
-  async #lookTwice(signal: AbortSignal): Promise<string[]> {
+  async #check(signal: AbortSignal): Promise<string[]> {
     const { stalledInterval, maxStalledCount } = this.#options;
     const { keys, active } = await this.#timed(
       this.#access.read(async (reader) => ({ keys: reader.keys, active: await activeJobs(reader) })),
     );
-    const mayFollowOutage = !this.#hasLooked;
-    this.#hasLooked = true;
+    const mayFollowOutage = !this.#hasScanned;
+    this.#hasScanned = true;
     // A claim that expires after the grace period's planned end may have expired only because the store was blocked.
     const latest = Date.now() + graceMaxMs;
     const isOverdue = ({ deadline }: Suspect): boolean => deadline < Math.min(Date.now(), latest);
     // A worker that computes ends its jobs late, and must not pause its claims to check on itself.
-    const others = active.filter(({ id }) => !this.#access.isEnding(id));
+    const others = active.filter(({ id }) => !this.#access.isFinishing(id));
     if (!others.some(isOverdue)) return [];
     // A slow look can show jobs that have ended since.
     const suspects = await this.#timed(this.#access.read(async (reader) => stillUnchanged(reader, others)));
     if (!suspects.some(isOverdue)) return [];
-    this.#mayPauseClaims = true;
+    this.#mayPauseFetching = true;
     await this.#timed(this.#access.submit(proveWritable(keys)));
     // A worker that checks more often than the grace period lasts cannot miss an outage, so it need not wait as long.
     const usualMs = Math.min(Math.max(stalledInterval, graceMinMs), graceMaxMs);

@@ -19,7 +19,7 @@ export type Renewal = {
  * Renews claims outside the lane, and resolves to whether each is still held. A renewal depends only on its own job's
  * status, so other jobs cannot delay it. It is idempotent, and so needs no receipt.
  */
-export async function renewClaims(reader: QueueReader, renewals: readonly Renewal[]): Promise<boolean[]> {
+export async function renewLocks(reader: QueueReader, renewals: readonly Renewal[]): Promise<boolean[]> {
   const { client, keys, callOptions } = reader;
   const stored = await client.getMany(
     renewals.map(({ id }) => keys.status(id)),

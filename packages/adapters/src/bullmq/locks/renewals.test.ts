@@ -20,19 +20,19 @@ function start(context: TestContext, settings = { lockDuration }) {
   return { state, renewals, extend };
 }
 
-test('slow renewals in a row stretch the claims, but two that meet one outage do not', async (context) => {
+test('slow renewals in a row stretch the locks, but two that meet one outage do not', async (context) => {
   const { state, renewals, extend } = start(context);
   state.latencyMs = 1_000;
   await Promise.all([extend(), extend()]);
-  assert.equal(renewals.claimMs, lockDuration);
+  assert.equal(renewals.lockMs, lockDuration);
   await extend();
-  assert.equal(renewals.claimMs, 24_000);
+  assert.equal(renewals.lockMs, 24_000);
   await renewals.add('1', { token: 'token', lockDuration, sinceMs: state.nowMs }, true);
-  assert.equal(renewals.claimMs, lockDuration, 'a quick claim ends the stretching');
+  assert.equal(renewals.lockMs, lockDuration, 'a quick fetch ends the stretching');
 });
 
-test("however slow the renewals are, no claim is stretched beyond BullMQ's default", async (context) => {
-  for (const [given, claimMs] of [
+test("however slow the renewals are, no lock is stretched beyond BullMQ's default", async (context) => {
+  for (const [given, lockMs] of [
     [2_000, 30_000],
     [30_000, 30_000],
     [60_000, 60_000],
@@ -40,16 +40,16 @@ test("however slow the renewals are, no claim is stretched beyond BullMQ's defau
     const { state, renewals, extend } = start(context, { lockDuration: given });
     state.latencyMs = 10_000;
     for (let count = 0; count < 3; count += 1) await extend();
-    assert.equal(renewals.claimMs, claimMs);
+    assert.equal(renewals.lockMs, lockMs);
   }
 });
 
-test('a stretched claim skips a renewal only while it outlasts that renewal', async (context) => {
+test('a stretched lock skips a renewal only while it outlasts that renewal', async (context) => {
   const { state, renewals, extend } = start(context);
   await renewals.add('1', { token: 'token', lockDuration, sinceMs: 0 }, true);
   state.latencyMs = 500;
   for (let count = 0; count < 4; count += 1) await extend();
-  assert.deepEqual([renewals.claimMs, state.writes], [12_000, 3]);
+  assert.deepEqual([renewals.lockMs, state.writes], [12_000, 3]);
   state.nowMs += 2_000;
   await extend();
   assert.equal(state.writes, 4);
