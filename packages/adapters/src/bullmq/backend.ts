@@ -42,13 +42,19 @@ type FlowEntry = {
   queueName: string;
 };
 
-/** The most jobs of one commit. Hardly more would fit, and a huge flow is refused without any work. */
+/**
+ * The most jobs that one commit adds. Hardly more would fit its size limit, so a larger flow is refused before any work
+ * is done.
+ */
 const bulkMax = 4_096;
 
-/** BullMQ's backend for one queue. `IQueueBackend` has the contracts of its methods. */
+/** BullMQ's backend for one queue. BullMQ's interface `IQueueBackend` documents the methods. */
 export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   readonly #readsEvents: boolean;
-  /** The revision that `$` means. */
+  /**
+   * The store's revision at which `QueueEvents` has started. BullMQ's event id `$` means the events after this
+   * revision.
+   */
   #eventsStart: Promise<number> | null = null;
   #events: EventStream | null = null;
 
@@ -70,13 +76,14 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     try {
       await Promise.all([this.#readsEvents && this.#fixEventsStart(), super.waitUntilReady()]);
     } catch (error) {
-      // `waitUntilFinished` makes this call where a rejection would end the process, whereas a program's own call must reject.
-      // Only the stack, which `Error.prepareStackTrace` can make any value, tells them apart. `QueueEvents` emits the same error.
+      // BullMQ's `waitUntilFinished` calls this method without handling a rejection, which would crash the process. So
+      // the error is dropped for that caller, and `QueueEvents` still emits it. A program's own call must reject. Only
+      // the stack tells the two callers apart, and `Error.prepareStackTrace` can make the stack any value.
       if (!String(caller?.stack).includes('.waitUntilFinished')) throw error;
     }
   }
 
-  /** BullMQ calls this to end a read of events. Other calls use the program's client, which stays open. */
+  /** BullMQ calls this to interrupt a blocking read of events. The client belongs to the program, so it stays open. */
   async disconnect(): Promise<void> {
     await (this.#readsEvents ? this.close() : this.disconnectBlocking());
   }
@@ -101,7 +108,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
         size = Math.ceil(part.length / 2);
       }
     }
-    // As with Redis, a job whose parent is missing gets BullMQ's negative code for an id.
+    // As with Redis, a job whose parent is missing gets BullMQ's negative error code in place of its id.
     return results as string[];
   }
 
@@ -140,11 +147,14 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     producerId?: string,
   ): Promise<string | null> {
     const advancing = advanceScheduler(this.queue, iterationOf(id, nextOfPattern, jobOptions), producerId);
-    // BullMQ makes this call between the claim of a scheduler's job and its start.
+    // BullMQ makes this call after it has fetched a scheduler's job, but before it starts the job and renews its lock.
     return this.renewals.renewDuring(this.submit(advancing));
   }
 
-  /** BullMQ also makes this call between a claim and the job's start, if the scheduler's id has many colons. */
+  /**
+   * If a scheduler's id has many colons, BullMQ makes this call between fetching the scheduler's job and starting it.
+   * BullMQ does not renew the job's lock during that time.
+   */
   override async isJobScheduler(id: string): Promise<boolean> {
     return this.renewals.renewDuring(super.isJobScheduler(id));
   }
@@ -169,9 +179,9 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   async clearLogs(id: string, keep?: number): Promise<void> {
     const shorten = async (lines: number): Promise<number> =>
       this.submit(changes.shortenLog(this.#job(id), lines));
-    // Unlike with Redis, NaN removes nothing.
+    // If `keep` is NaN, no line is removed. Redis would remove them all.
     let lines = keep || Number.isNaN(keep) ? linesOf(keep) : 0;
-    // As with Redis, a negative number removes that many of the oldest lines.
+    // As with Redis, a negative `keep` removes that many of the oldest lines.
     if (lines < 0) lines = Math.max(0, (await shorten(Infinity)) + lines);
     while ((await shorten(lines)) > lines);
   }
@@ -216,7 +226,8 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   async remove(id: string, withChildren: boolean): Promise<number> {
-    // The first step finishes the usual case, a job without children, in the order of the calls.
+    // Usually the job has no children. One commit then removes it, so the removal keeps its order among the queue's
+    // calls.
     let result = await this.submit(removeStep(this.queue, id, withChildren ? 'if-childless' : 'alone'));
     if (result !== 'more') return Number(result === 'removed');
     for await (const { isLocked } of unprocessedTree(
@@ -240,7 +251,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
 
   async drain(withDelayed: boolean): Promise<void> {
     for (const state of ['waiting', ...(withDelayed ? (['delayed'] as const) : []), 'prioritized'] as const) {
-      // Jobs that are added meanwhile must not keep the call going.
+      // Remove at most as many jobs as the state has now, or a busy producer could keep `drain` running for ever.
       const left = await this.read(async (reader) => reader.count({ prefix: this.queue.index(state) }));
       if (left > 0) await this.#sweep({ state, left }, (position) => drainStep(this.queue, position));
     }
@@ -254,7 +265,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
       { state, left: limit > 0 ? Math.floor(limit) : Infinity },
       (position, count) => cleanStep(this.queue, position, time, count),
     );
-    // Redis lists these newest first.
+    // BullMQ on Redis returns the ids of these two states newest first.
     return state === 'waiting' || state === 'active' ? ids.reverse() : ids;
   }
 
@@ -262,12 +273,12 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     return Number(await this.submit(obliterateStep(this.queue, force)));
   }
 
-  /** A job and its index entry are always written together, so there are no orphans. */
+  /** A job and its entry in the index of its state are always written in one commit, so there are no orphaned jobs. */
   async removeOrphanedJobs(): Promise<number> {
     return 0;
   }
 
-  /** That key exists only in the Redis of BullMQ 3 and older. */
+  /** Does nothing, because only BullMQ 3 and older have written that key, and only on Redis. */
   async removeDeprecatedPriorityKey(): Promise<number> {
     return 0;
   }
@@ -287,7 +298,7 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   async setRateLimit(ms: number): Promise<void> {
-    // Redis refuses these, so a window that is open stays open.
+    // Redis refuses a time that is not a finite number, so such a call leaves the current rate limit as it is.
     if (ms === null || !Number.isFinite(numberOf(ms))) return;
     await this.submit(settings.setRateLimit(this.queue, numberOf(ms)));
   }
@@ -308,7 +319,10 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     return this.read(async (reader) => trimEvents(reader, keep));
   }
 
-  /** Resolves to an id at or after the event's own, which BullMQ does not use. */
+  /**
+   * Resolves to an event id that may be later than that of the published event. That is harmless, because BullMQ
+   * ignores the id.
+   */
   async publishEvent(fields: Record<string, string | number>, keep: number): Promise<string> {
     const texts = Object.entries(fields).map(([name, value]) => [name, `${value ?? ''}`]);
     await this.submit(settings.publishEvent(this.queue, Object.fromEntries(texts)));
@@ -337,7 +351,10 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
     return { queue: this.queue, id: id ?? '' };
   }
 
-  /** Runs the steps of a sweep, and resolves to the ids of the jobs that they have changed. */
+  /**
+   * Changes many jobs in several commits, by calling `step` until it reports no next position. Resolves to the ids of
+   * the changed jobs.
+   */
   async #sweep(
     start: Sweep,
     step: (position: Sweep, count: number) => QueueOperation<Swept>,
@@ -359,7 +376,7 @@ function isTooLarge(error: unknown): boolean {
   );
 }
 
-/** Says how many jobs of a bulk were stored before a step failed. */
+/** If `addBulk` fails after it has stored some jobs, returns an error that says how many. */
 function withProgress(error: unknown, completed: number, all: number): unknown {
   if (completed === 0 || !(error instanceof QuorateError)) return error;
   const message = `addBulk has stored the first ${completed} of ${all} jobs, and then failed: ${error.message}`;

@@ -10,16 +10,21 @@ import { clientNameOf, type ClientRecord, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
 import type { QueueOperation } from './store/queue-transaction.ts';
 
-/** How long a shutdown waits for a request that may only be slow. */
+/**
+ * How long `close` waits for a pending request. A slow request can still succeed, but an outage cannot hang the
+ * shutdown.
+ */
 export const shutdownWaitMs = 1_000;
 
-/** What the backend reads from the options of a queue or worker. A worker can change some of them while it runs. */
+/** The options of BullMQ's `Queue` or `Worker`. A running worker can change some of them, such as `concurrency`. */
 export type QueueSettings = Partial<Omit<WorkerOptions, 'connection'>>;
 
-/** A call that `close` waits for. Only a call in a lane can be withdrawn. */
+/**
+ * A pending call that `close` waits for. Only a call that was submitted to a `Lane` has `withdraw`, which cancels it.
+ */
 export type TrackedCall<Result> = Pick<Call<Result>, 'result'> & Partial<Pick<Call<Result>, 'withdraw'>>;
 
-/** The part of a backend that names its queue, sends its calls, and ends them. */
+/** The base class of the backend. It knows the queue's name, sends reads and writes, and cancels them at `close`. */
 export abstract class BaseBackend extends EventEmitter {
   readonly minimumBlockTimeout = 0.001;
   readonly keys: KeysMap = {};
@@ -28,12 +33,15 @@ export abstract class BaseBackend extends EventEmitter {
   protected readonly queues: Queues;
   protected readonly queue: QueueKeys;
   protected readonly settings: QueueSettings;
-  /** Ends the waits of `isFinished`. BullMQ never closes the backends of a flow's jobs, so they get the signal of their producer. */
+  /**
+   * Aborting this signal stops `isFinished` from waiting through an outage. BullMQ never closes the backends that it
+   * makes for the jobs of a flow, so those backends get the signal of their `FlowProducer`.
+   */
   protected ownerEnded: AbortSignal;
   readonly #name: string;
   readonly #role: Role;
   readonly #ending = new AbortController();
-  /** The calls that have not ended, each with the function that gives it up. */
+  /** The pending calls, each with a function that cancels and rejects it. */
   readonly #calls = new Map<Promise<unknown>, () => void>();
   #registration: Promise<Registration | null> | null = null;
 
@@ -46,7 +54,8 @@ export abstract class BaseBackend extends EventEmitter {
     this.ownerEnded = this.ended;
     this.qualifiedName = `${settings.prefix ?? 'bull'}:${name}`;
     this.queue = new QueueKeys(this.qualifiedName);
-    // Each of a worker's jobs can wait on this signal.
+    // Every running job of a worker may add a listener to this signal, so turn off Node.js's warning about many
+    // listeners.
     setMaxListeners(0, this.#ending.signal);
   }
 
@@ -64,12 +73,16 @@ export abstract class BaseBackend extends EventEmitter {
     return clientNameOf(this.settings.prefix ?? 'bull', this.#name) + suffix;
   }
 
-  /** Shows this process to `getWorkers` or `getQueueEvents`, with one leased key. */
+  /**
+   * Lists this process in `getWorkers` or `getQueueEvents`. It writes one key with a lease, which expires if the
+   * process dies.
+   */
   async setName(name: string): Promise<void> {
     if (this.#registration !== null || this.ended.aborted) return;
     const record: ClientRecord = { name, host: hostname(), pid: process.pid, since: Date.now() };
     const report = (error: unknown): null => {
-      // The registration repairs itself after an outage, and only the list of clients depends on it.
+      // Do not report an outage: the client registers again afterwards, and only the list of workers depends on the
+      // key.
       const isExpected = isTransient(error) || (error as { code?: unknown }).code === 'lease-lost';
       if (!isExpected && !this.ended.aborted) this.emit('error', error);
       return null;
@@ -84,7 +97,10 @@ export abstract class BaseBackend extends EventEmitter {
     await this.#registration;
   }
 
-  /** Waits for a producer's calls, which end by themselves. A worker's calls would wait through an outage, so they are given up. */
+  /**
+   * A producer's pending calls have a timeout, so `close` waits for them. A worker's calls would wait through a whole
+   * outage, so `close` rejects them after `shutdownWaitMs`. With `force`, it rejects all pending calls at once.
+   */
   async close(force = false): Promise<void> {
     this.closing ??= (async () => {
       const calls = Promise.allSettled(this.#calls.keys());
@@ -100,17 +116,20 @@ export abstract class BaseBackend extends EventEmitter {
     return this.closing;
   }
 
-  /** Aborted by `close`. */
+  /** This signal is aborted when the backend closes. */
   protected get ended(): AbortSignal {
     return this.#ending.signal;
   }
 
-  /** The client stays open, so the jobs of a closed worker can still be used, like those of a producer. */
+  /**
+   * A program can still use the `Job` objects of a closed worker, because the client stays open. Their calls then count
+   * as a producer's, so they have a timeout.
+   */
   protected get role(): Role {
     return this.ended.aborted ? 'producer' : this.#role;
   }
 
-  /** Commits an operation in the lane of a queue, after all earlier ones. */
+  /** Commits an operation after all earlier operations of that queue and role, and resolves to its result. */
   protected async submit<Result>(
     operation: QueueOperation<Result>,
     queue: QueueKeys = this.queue,
@@ -132,7 +151,10 @@ export abstract class BaseBackend extends EventEmitter {
     }
   }
 
-  /** Runs a query after all earlier operations. `weigh` is for `ReadGate`. */
+  /**
+   * Runs a query after all earlier writes have settled, so that it sees them. `weigh` returns the query's size for
+   * `ReadGate`.
+   */
   protected async read<Result>(
     query: (reader: QueueReader) => Promise<Result>,
     weigh = (): number => 1,
@@ -141,7 +163,10 @@ export abstract class BaseBackend extends EventEmitter {
     return this.queues.readGates[this.role].run(weigh, async () => this.outsideLane(query));
   }
 
-  /** Runs requests at once, within a producer's time or through a worker's outages. */
+  /**
+   * Runs requests without waiting for earlier writes. A producer's requests have a timeout, and a worker's are retried
+   * through outages.
+   */
   protected async outsideLane<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result> {
     if (this.role === 'producer') return this.queues.read(this.queue, query);
     return this.readThroughOutages(this.ended, query);
@@ -157,7 +182,7 @@ export abstract class BaseBackend extends EventEmitter {
   }
 }
 
-/** Waits for a promise, but not so long that an outage could hang a shutdown. */
+/** Waits for a promise for at most `shutdownWaitMs`, so that an outage cannot hang a shutdown. */
 export async function waitBriefly(promise: Promise<unknown>): Promise<void> {
   const done = new AbortController();
   try {

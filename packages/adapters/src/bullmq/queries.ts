@@ -1,4 +1,4 @@
-// The getters that need more than one key.
+// The queries behind those getters of BullMQ that read more than one key.
 import type { DependenciesOpts, IQueueBackend } from 'bullmq';
 import { isLocked, toJobJson } from './operations/job-table.ts';
 import type { ChildRecord } from './operations/parents.ts';
@@ -25,7 +25,10 @@ type Answer<Method extends 'getDependencies' | 'paginate' | 'getMetrics'> = Awai
   ReturnType<IQueueBackend[Method]>
 >;
 
-/** The state for one of BullMQ's names. Null for `paused`, because the jobs of a paused queue stay where they are. */
+/**
+ * Converts BullMQ's job type, such as `wait`, to the stored state. Returns null for `paused`, because the jobs of a
+ * paused queue stay `waiting`.
+ */
 export function stateOf(type: string): State | null {
   return type === 'wait' ? 'waiting' : (states.find((state) => state === type) ?? null);
 }
@@ -35,7 +38,7 @@ function indexOf({ keys }: QueueReader, type: string): string | null {
   return type === 'repeat' ? keys.schedule() : state && keys.index(state);
 }
 
-/** With `dueBefore`, counts only those delayed jobs that are due before that time. */
+/** Counts the jobs of each type. With `dueBefore`, a delayed job counts only if it is due before that time. */
 export async function countJobs(
   reader: QueueReader,
   types: readonly string[],
@@ -78,11 +81,14 @@ export async function jobIds(reader: QueueReader, type: string, ranks: Ranks): P
     prefix === null
       ? []
       : (await slice(reader, prefix, ranks, true)).entries.map((entry) => nameIn(entry.keyText()));
-  // These are lists in Redis, whose ascending ranges BullMQ reverses.
+  // Redis keeps these states in lists, and BullMQ reverses an ascending page of a list. So reverse the page in advance.
   return ranks.isAscending && ['wait', 'waiting', 'active'].includes(type) ? ids.reverse() : ids;
 }
 
-/** Some children of one kind, by BullMQ's keys for them, and the number of all of that kind. */
+/**
+ * Reads a page of a job's children of one kind, each with its BullMQ key, such as `bull:mail:17`. `count` is the total
+ * of that kind.
+ */
 export async function children(
   reader: QueueReader,
   id: string,
@@ -112,7 +118,7 @@ export async function dependencies(
     const page = hasValues
       ? Object.fromEntries(found.map(([key, { value }]) => [key, value]))
       : found.map(([key]) => key);
-    // As with Redis, the cursor returns to 0 at the end, except that of failed children.
+    // As with Redis, the cursor is 0 after the last page. Only the cursor of failed children keeps growing.
     const next = kind === 'failed' || cursor + size < count ? cursor + size : 0;
     return {
       [kind]: page,
@@ -122,7 +128,9 @@ export async function dependencies(
   return Object.assign({}, ...(await Promise.all(parts)));
 }
 
-/** `key` is BullMQ's name for a job's processed or unprocessed children. */
+/**
+ * Reads a page of a job's children. `key` is the Redis key that BullMQ would read, such as `bull:mail:17:processed`.
+ */
 export async function paginate(
   reader: QueueReader,
   key: string,
@@ -147,7 +155,9 @@ export async function paginate(
   };
 }
 
-/** The unprocessed children of a job, and theirs, each before its parent. The children of a locked job are left out. */
+/**
+ * Yields the unprocessed descendants of a job, each child before its parent. It does not descend below a locked job.
+ */
 export async function* unprocessedTree(
   read: <Result>(query: (reader: QueueReader) => Promise<Result>) => Promise<Result>,
   root: { readonly keys: QueueKeys; readonly id: string },
@@ -174,7 +184,7 @@ export async function* unprocessedTree(
   }
 }
 
-/** A scheduler as BullMQ wants it, with text for values. */
+/** Converts a scheduler to the fields that BullMQ expects from a Redis hash, in which every value is text. */
 export function schedulerFields(scheduler: Scheduler): Record<string, string> {
   const { next: _, iterations, data, opts, ...rules } = scheduler;
   const template = { data: JSON.stringify(data), opts: JSON.stringify(opts) };
@@ -187,7 +197,7 @@ export function schedulerFields(scheduler: Scheduler): Record<string, string> {
   );
 }
 
-/** The counts of the minutes come newest first. */
+/** Answers `getMetrics`. The numbers of finished jobs for each minute are listed newest first. */
 export async function metrics(
   reader: QueueReader,
   state: FinishedState,

@@ -15,27 +15,33 @@ import type { FinishedState, QueueKeys } from './store/layout.ts';
 import { QueueReader } from './store/queue-reader.ts';
 import type { QueueOperation } from './store/queue-transaction.ts';
 
-/** The calls of workers wait through outages. All other calls are a producer's. */
+/** A `Worker`'s calls are retried until an outage is over. All other calls have the role `producer`, and time out. */
 export type Role = 'producer' | 'worker';
 
-/** A queue's events are trimmed about once for this many. */
+/** On average, a queue's old events are trimmed once for every 1,000 new events. */
 const trimmingEvents = 1_000;
-/** BullMQ's default for the length of a queue's events. */
+/** BullMQ's default for `streams.events.maxLen`, the number of events that a queue keeps. */
 const defaultEventsMax = 10_000;
-/** An idle lane is removed, but the `LaneMemory` of this many lanes is kept. */
+/** A lane is removed when it is idle. The caches of the most recently used lanes are kept, up to this number. */
 const rememberedLanesMax = 64;
 
-/** What the backends of one factory share: a lane for each busy queue and role, and the cleanups that follow commits. */
+/**
+ * The state that all backends of one factory share: a `Lane` for each queue and role with pending writes, and the
+ * background cleanups that remove old events and finished jobs.
+ */
 export class Queues {
   readonly client: QuorateClient;
   readonly fetchPause: FetchPause;
   readonly finishChecks: FinishChecks = new FinishChecks(this);
-  /** The queries of workers wait through outages, so they must not hold up those of producers. */
+  /**
+   * Each role has its own limit on concurrent reads. Workers' reads wait through outages, and would otherwise block
+   * producers' reads.
+   */
   readonly readGates: Readonly<Record<Role, ReadGate>> = {
     producer: new ReadGate('reject'),
     worker: new ReadGate('wait'),
   };
-  /** How many operations have been submitted. */
+  /** Counts the submitted operations, so that `KeyBatches` can tell whether a write came between two reads. */
   writeCount = 0;
   readonly #timeouts: ProducerTimeouts;
   readonly #lanes = new Map<string, Lane>();
@@ -70,19 +76,25 @@ export class Queues {
     return lane.submit(operation);
   }
 
-  /** Resolves when the earlier calls have ended, so that a read sees a write that the program has not awaited. */
+  /**
+   * Resolves when the queue's pending writes have settled. A read waits for this, so that it sees a write that the
+   * program has not awaited.
+   */
   settled(queue: QueueKeys, role: Role): Promise<void> | undefined {
     return this.#lanes.get(`${role} ${queue.name}`)?.settled();
   }
 
-  /** Runs a query within a producer's time. */
+  /** Runs a query with the timeouts of a producer. */
   async read<Result>(queue: QueueKeys, query: (reader: QueueReader) => Promise<Result>): Promise<Result> {
     return withinTime(this.#timeouts, async (callOptions) =>
       query(new QueueReader(this.client, queue, callOptions)),
     );
   }
 
-  /** Runs a query that no caller waits for. It gives up when the client does, so that an outage cannot keep the process alive. */
+  /**
+   * Runs a query for a background task. Each request has the client's own timeout, even if the backend has a longer
+   * `timeoutMs`, so that an outage cannot keep the process alive.
+   */
   async readInBackground<Result>(
     queue: QueueKeys,
     query: (reader: QueueReader) => Promise<Result>,
@@ -92,7 +104,10 @@ export class Queues {
     );
   }
 
-  /** Trims by chance, so that processes which add only a few jobs do their share too. */
+  /**
+   * Called after `count` events were written. Starts a trimming of old events at random, because with a counter, a
+   * process that adds only a few jobs would never trim.
+   */
   noteEvents(queue: QueueKeys, count: number, keep?: number): void {
     if (Math.random() * trimmingEvents >= count) return;
     this.#cleanUp(queue, 'events', async () => {
@@ -103,7 +118,10 @@ export class Queues {
     });
   }
 
-  /** Removes the finished jobs that a worker's commit had no room for, until the signal is aborted. */
+  /**
+   * Removes, in the background, the old jobs that `removeOnComplete` or `removeOnFail` asks for and that the worker's
+   * own commit has left. Stops when the signal is aborted.
+   */
   finishRetention(queue: QueueKeys, state: FinishedState, retention: Retention, signal: AbortSignal): void {
     this.#cleanUp(queue, state, async () => {
       for (let hasMore = true; hasMore && !signal.aborted; )
@@ -111,7 +129,7 @@ export class Queues {
     });
   }
 
-  /** Resolves when the queue's running cleanups have ended. */
+  /** Resolves when the queue's running background cleanups are done. */
   async cleanedUp(queue: QueueKeys): Promise<void> {
     const running = this.#cleanups.get(queue.name);
     if (running !== undefined) await Promise.all(running.values());
@@ -121,7 +139,7 @@ export class Queues {
     const running = this.#cleanups.get(queue.name) ?? new Map<string, Promise<void>>();
     if (running.has(kind)) return;
     const done = work().catch((error: unknown) => {
-      // A later commit starts the cleanup again.
+      // An outage or a closed client needs no warning, because a later commit starts the cleanup again.
       if (isTransient(error) || (error as { code?: unknown }).code === 'client-closed') return;
       process.emitWarning(
         `bullmq: cannot remove old ${kind === 'events' ? kind : `${kind} jobs`} of ${queue.name}: ${String(error)}`,

@@ -23,7 +23,7 @@ import { slice } from './store/slices.ts';
 
 type Answer<Method extends 'getDependencies' | 'paginate' | 'getMetrics'> = ReturnType<IQueueBackend[Method]>;
 
-/** The methods of BullMQ's backend that only read. `IQueueBackend` has their contracts. */
+/** The methods of BullMQ's backend that only read. BullMQ's interface `IQueueBackend` documents them. */
 export abstract class ReadingBackend extends BaseBackend {
   readonly #batches = new KeyBatches({
     read: async (query, weigh) => this.read(query, weigh),
@@ -41,8 +41,9 @@ export abstract class ReadingBackend extends BaseBackend {
   }
 
   /**
-   * `waitUntilFinished` asks for the outcome where a rejection would end the process. So that call waits through outages,
-   * and gives any other error as an answer with which the wait rejects.
+   * BullMQ's `waitUntilFinished` calls this with `withOutcome`, and does not handle a rejection, which would crash the
+   * process. So that call is retried through outages. It returns any other error as the status -1, which makes
+   * `waitUntilFinished` reject.
    */
   async isFinished(id: string, withOutcome = false): Promise<number | [number, string]> {
     if (!withOutcome) return this.#outcomeOf(id, await this.read(async (reader) => reader.status(id)))[0];
@@ -89,7 +90,8 @@ export abstract class ReadingBackend extends BaseBackend {
       Promise.all([reader.meta(), reader.json<Limiter>(this.queue.limiter)]),
     );
     const max = numberOf(jobsMax ?? 0) === 0 ? fields['max'] : jobsMax;
-    // Without a limit, Redis answers with the TTL of its key, which is -2 for a missing one.
+    // If the queue has no rate limit, BullMQ on Redis returns the TTL of the limiter's key, which is -2 if the key is
+    // missing.
     return limitedFor(window, Number(max ?? 0), Date.now()) || (max === undefined ? -2 : 0);
   }
 
@@ -103,7 +105,7 @@ export abstract class ReadingBackend extends BaseBackend {
 
   async getRanges(types: JobType[], start = 0, end = 1, isAscending = false): Promise<[string][]> {
     const ranks = { start, end, isAscending };
-    // BullMQ's type says that each list has one id, but it takes any number.
+    // BullMQ's type says that each list has exactly one id, but BullMQ accepts any number of ids.
     return this.read(async (reader) =>
       Promise.all(types.map(async (type) => queries.jobIds(reader, type, ranks) as Promise<[string]>)),
     );
@@ -146,7 +148,10 @@ export abstract class ReadingBackend extends BaseBackend {
     return this.read(async (reader) => queries.metrics(reader, state, start, end));
   }
 
-  /** In the form of Redis' `CLIENT LIST`, where a space ends a value. */
+  /**
+   * Lists the running `Worker`s and `QueueEvents` in the format of Redis' `CLIENT LIST`. A space ends a value there, so
+   * spaces become `_`.
+   */
   async getClientList(): Promise<string[]> {
     const entries = await this.read(async (reader) => reader.list({ prefix: this.queue.clients }));
     const lines = entries.map((entry) => {

@@ -32,11 +32,16 @@ import { checkSize, cutFailure, cutStacktrace } from './store/limits.ts';
 import { type Keep, metricsMinutesOf, retentionOf } from './store/options.ts';
 import type { QueueOperation } from './store/queue-transaction.ts';
 
-/** A claim promotes due jobs for so many commits, about as many as Redis does, before it takes the best one so far. */
+/**
+ * Before a fetch chooses a job by its priority, it promotes the delayed jobs that are due. It spends at most this many
+ * commits on that, which promote about as many jobs as Redis does. It then takes the best job so far.
+ */
 const promotionStepsMax = 64;
 /**
- * The answer of an end that has not looked for a next job. For an empty array, BullMQ's worker would emit `drained`. This is no
- * array to `Array.isArray`, so the worker just claims again, but a program that takes the answer apart finds it empty.
+ * Returned by `moveToCompleted`, `moveToFailed` or `moveToDelayed` if it did not try to fetch the next job.
+ *
+ * A real empty array would make BullMQ's worker emit `drained`. `Array.isArray` is false for this object, so the worker
+ * just fetches again. A program that destructures the result still finds it empty.
  */
 const notFetched = Object.freeze(Object.create([])) as [];
 
@@ -44,7 +49,9 @@ type Request = Fetcher & LockRequest;
 type Moved = { result: Fetched | []; finishedOn: number };
 type FailureFields = { readonly failedReason?: unknown; readonly stacktrace?: string };
 
-/** The methods of BullMQ's backend that claim, hold and finish jobs. `IQueueBackend` has their contracts. */
+/**
+ * The methods of BullMQ's backend that fetch, lock and finish jobs. BullMQ's interface `IQueueBackend` documents them.
+ */
 export abstract class WorkingBackend extends ReadingBackend {
   protected readonly renewals: Renewals = new Renewals(
     { renew: async (renewals) => this.outsideLane(async (reader) => renewLocks(reader, renewals)) },
@@ -72,14 +79,14 @@ export abstract class WorkingBackend extends ReadingBackend {
   async waitForJob(seconds: number): Promise<WakeUp | null> {
     const { signal } = this.#blocking;
     const wakeUp = await this.readThroughOutages(signal, async (reader) => waitForJob(reader, seconds * 1_000));
-    // Without an error, BullMQ would claim one more job.
+    // If the worker has begun to close, reject. After a normal return, BullMQ would fetch one more job.
     signal.throwIfAborted();
     return wakeUp;
   }
 
   async moveToActive(token: string, name?: string): Promise<Fetched> {
     const { signal } = this.#blocking;
-    // As with Redis, a worker appears in `getWorkers` before it takes its first job.
+    // As with Redis, a worker appears in `getWorkers` before it fetches its first job.
     await (this.#started ??= waitBriefly(this.waitUntilReady()));
     const fetching = async (): Promise<Fetched> => {
       if (this.queues.fetchPause.isRequested) await this.queues.fetchPause.wait();
@@ -188,14 +195,17 @@ export abstract class WorkingBackend extends ReadingBackend {
     return result;
   }
 
-  /** Resolves to null if the claim must be repeated. */
+  /** Tries to fetch a job in one commit, and tracks the job's lock. Resolves to null if the fetch must be repeated. */
   async #fetchStep(fetcher: Request, mustDecide: boolean, signal: AbortSignal): Promise<Fetched | null> {
     const next = await this.#fetch(fetcher, mustDecide, signal);
-    // During a shutdown, a renewal could wait through another outage.
+    // A closing worker does not wait for the renewal of the new lock, because another outage could hang that renewal.
     return next && this.#trackLock(next, fetcher, !signal.aborted);
   }
 
-  /** Resolves to null soon after the signal is aborted. If the claim succeeds after that, its job is put back. */
+  /**
+   * Commits one fetch. If the signal is aborted, resolves to null within `shutdownWaitMs`. If the fetch still succeeds
+   * after that, its job is moved back to the waiting jobs.
+   */
   async #fetch(fetcher: Fetcher, mustDecide: boolean, signal: AbortSignal): Promise<Fetched | null> {
     const call = this.queues.submit(this.queue, this.role, fetchJob(this.queue, fetcher, mustDecide));
     const { promise, resolve, reject } = Promise.withResolvers<Fetched | null>();
@@ -247,7 +257,9 @@ export abstract class WorkingBackend extends ReadingBackend {
     return { result: await this.#nextJobAfter(next, request), finishedOn };
   }
 
-  /** Commits an operation that ends a claim. */
+  /**
+   * Commits an operation that moves a job out of `active`. The job's lock is renewed until the operation has committed.
+   */
   async #commitFinish<Result>(
     id: string,
     token: string,
@@ -258,13 +270,16 @@ export abstract class WorkingBackend extends ReadingBackend {
     return this.renewals.renewUntilFinished(held, this.track(call), call.conflicts);
   }
 
-  /** The answer of an end about the next job. */
+  /**
+   * After a worker has finished a job, returns the next job in the form that BullMQ expects. Fetches it separately if
+   * necessary.
+   */
   async #nextJobAfter(nextFetch: NextFetch, request: Request | null): Promise<Fetched | []> {
     const { signal } = this.#blocking;
     if (request === null) return [];
     if (nextFetch === 'not-asked') return signal.aborted ? [] : notFetched;
     if (nextFetch !== 'undecided' && nextFetch.length === 0) return nextFetch;
-    // The end has committed, so it must not reject. The worker's next claim meets a lasting error again, and reports it.
+    // The finish has committed, so this call must not reject. If an error lasts, the worker's next fetch reports it.
     const [next] = await Promise.allSettled([
       nextFetch === 'undecided'
         ? this.#fetchStep(this.#fetcher(request.token), false, signal)
@@ -273,7 +288,7 @@ export abstract class WorkingBackend extends ReadingBackend {
     return (next.status === 'fulfilled' && next.value) || notFetched;
   }
 
-  /** Passes a claim to the renewals. Resolves to null if its job has been lost already. */
+  /** Passes the lock of a fetched job to `Renewals`. Resolves to null if the worker has already lost that lock. */
   async #trackLock(next: Fetched, request: Request, mayWait: boolean): Promise<Fetched | null> {
     if (next[0] === null || request.token === noToken) return next;
     return (await this.renewals.add(next[0].id, request, mayWait)) ? next : null;
@@ -300,7 +315,9 @@ export abstract class WorkingBackend extends ReadingBackend {
   }
 }
 
-/** Its signal ends a worker's wait for a job, and its claims. */
+/**
+ * Stands for BullMQ's blocking connection to Redis. Aborting it cancels the worker's wait for a job, and its fetches.
+ */
 function newBlocking(): AbortController {
   const blocking = new AbortController();
   setMaxListeners(0, blocking.signal);

@@ -1,4 +1,5 @@
-// The target of a copy. A queue is closed while it is written: no release of Quorate then claims or adds its jobs.
+// Writes the queues of a copy into Quorate. During the copy a queue is *closed*: a mark in its `meta` makes every
+// release of Quorate refuse to fetch or add its jobs.
 import {
   type CallOptions,
   compare,
@@ -20,14 +21,14 @@ import {
 } from '../store/layout.ts';
 import type { Entry } from './reading.ts';
 
-/** A batch ends when it has reached one of these, unless its one entry is larger. */
+/** The limits for one commit of copied keys. A single larger entry gets a commit of its own. */
 const batchMax = { keys: 1_000, bytes: 512 * 1024 };
 /** The most keys that one commit deletes, so that other requests need not wait for long. */
 const deletionKeys = 5_000;
 
 export type Store = { readonly client: QuorateClient; readonly callOptions: CallOptions };
 
-/** The `meta` of some queues at one revision. `modRevision` is 0 for a queue without that key. */
+/** Reads the `meta` keys of queues at one revision. `modRevision` is 0 for a queue without that key. */
 export async function readMetas(
   { client, callOptions }: Store,
   queues: readonly QueueKeys[],
@@ -47,7 +48,10 @@ export async function readMetas(
   return { revision, metas };
 }
 
-/** Why a copy must not replace this queue, or null. It may have what a service leaves by starting: settings, schedulers and their jobs. */
+/**
+ * Returns the reason why a copy must not replace this queue in Quorate, or null if it may. The queue may already have
+ * what a service creates at its start: settings, schedulers and their jobs.
+ */
 export async function findObstacle(
   { client, callOptions }: Store,
   keys: QueueKeys,
@@ -70,7 +74,10 @@ export async function findObstacle(
   return null;
 }
 
-/** Closes all queues in one commit, unless one has changed since `revision`. That ends any other copy into them. */
+/**
+ * Closes all queues in one commit, which makes any other running copy into them fail. Rejects if a queue has changed
+ * since `revision`.
+ */
 export async function closeQueues(
   store: Store,
   queues: readonly QueueKeys[],
@@ -81,7 +88,8 @@ export async function closeQueues(
   const closedAt = await commit(
     store,
     queues.map((keys) => compare({ prefix: keys.root }, 'modRevision', '<', revision + 1)),
-    // A large flow does not check the `meta` of all its queues, but it checks their counters.
+    // Write `counters` too, because a large flow does not check the `meta` of all its queues, but does check their
+    // `counters`.
     queues.flatMap((keys) => [operation.put(keys.meta, meta), operation.put(keys.counters, counters)]),
   );
   return queues.map((keys) => {
@@ -90,7 +98,10 @@ export async function closeQueues(
   });
 }
 
-/** Rejects if a condition fails. Otherwise resolves to the revision. */
+/**
+ * Commits the writes, and resolves to the revision. Rejects if a condition fails, which means that another process has
+ * changed the queues.
+ */
 export async function commit(
   { client, callOptions }: Store,
   conditions: readonly Comparison[],
@@ -101,12 +112,18 @@ export async function commit(
   throw new Error('another process has changed these queues in Quorate: stop it, and try again');
 }
 
-/** Writes a closed queue. Each commit checks `guards`, which fail once another call has taken the queue over. */
+/**
+ * Writes the keys of a closed queue. Each commit checks `guards`, which fail once another `copyQueues` or `abandonCopy`
+ * has taken the queue over.
+ */
 export class ClosedQueue {
   readonly keys: QueueKeys;
   readonly guards: readonly Comparison[];
   readonly #store: Store;
-  /** A transaction must not write a key twice, and a damaged queue on Redis can list a job twice. */
+  /**
+   * The pending writes, by key. A damaged queue on Redis can list a job twice, but a transaction must not write a key
+   * twice.
+   */
   readonly #batch = new Map<string, Operation>();
   #batchBytes = 0;
 
@@ -116,11 +133,14 @@ export class ClosedQueue {
     this.guards = guards;
   }
 
-  /** Deletes all but the guarded keys, and the clients and events, which belong to running processes. */
+  /**
+   * Deletes the queue's keys. It keeps `meta` and `counters`, which guard the copy, and `clients/` and `events/`, which
+   * running processes use.
+   */
   async clear(): Promise<void> {
     const { client, callOptions } = this.#store;
     const { root, clients, counters, events, meta } = this.keys;
-    // In a key, `0` is the character after `/`.
+    // `0` is the character after `/`, so `a0` sorts after all keys that begin with `a/`.
     const after = (key: string): string => (key.endsWith('/') ? `${key.slice(0, -1)}0` : `${key}\0`);
     const kept = [clients, counters, events, meta];
     const starts = [root, ...kept.map(after)];

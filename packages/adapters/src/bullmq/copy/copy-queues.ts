@@ -74,7 +74,10 @@ class SourceChanged extends Error {
   }
 }
 
-/** What one pass has found in a queue. Two passes with the same `digest` have seen the same. */
+/**
+ * The result of reading one queue on Redis once. If two passes have the same `digest`, the queue has not changed
+ * between them.
+ */
 type Pass = {
   readonly reading: Reading;
   readonly digest: string;
@@ -97,7 +100,8 @@ export async function copyQueues(
   const store = targetOf('copyQueues', options);
   const { sources, problems } = await openSources(options);
   const names = sources.map(({ keys }) => keys.name);
-  // The stamps must be older than the scan for deduplication keys, which later passes do not repeat.
+  // Take the stamps, which reveal later changes on Redis, before the scan for deduplication keys. Later passes do not
+  // repeat that scan.
   const stamps = await Promise.all(sources.map(async (source) => source.readStamp()));
   const checks: Pass[] = [];
   for (const source of sources) checks.push(await readQueue(new Reading(source, names), 'check', options));
@@ -136,7 +140,7 @@ export async function copyQueues(
     );
     try {
       await writeQueues(due, targets, options);
-      // A worker may have taken a job since the last pass has read it.
+      // Check once more, because a worker on Redis may have fetched a job after the last pass has read it.
       await checkStamps();
     } catch (error) {
       if (error instanceof QuorateError || error instanceof SourceChanged)
@@ -153,7 +157,10 @@ export async function copyQueues(
   return { queues: checks.map((check) => reportOf(check.reading, !due.includes(check))) };
 }
 
-/** The queues of an unfinished flow must be copied together. `dueNames` are those that this call will write. */
+/**
+ * Returns a problem for each unfinished flow that reaches a queue which this call will not copy. `dueNames` are the
+ * queues that it will copy.
+ */
 function brokenFlows({ source, names, flowQueues }: Reading, dueNames: readonly string[]): string[] {
   return [...flowQueues].flatMap(([name, jobId]) => {
     if (dueNames.includes(name)) return [];
@@ -210,7 +217,8 @@ export async function abandonCopy(options: AbandonCopyOptions): Promise<void> {
       new ClosedQueue(store, keys, [compare(keys.meta, 'modRevision', '=', metas[index]?.modRevision ?? 0)]),
   );
   const guards = targets.flatMap((target) => target.guards);
-  // Deleting the counters ends a copy that is still running. A full store would refuse a put.
+  // Deleting `counters` makes a copy that is still running fail. A put would do that too, but a full store would refuse
+  // it.
   await commit(
     store,
     guards,
@@ -249,7 +257,7 @@ async function openSources({
   return { sources: [...sources.values()], problems };
 }
 
-/** Reads a whole queue, and writes it if there is a target. */
+/** Reads a whole queue from Redis, and computes its digest. With `target`, also writes it to Quorate. */
 async function readQueue(
   reading: Reading,
   step: CopyProgress['step'],
@@ -261,7 +269,7 @@ async function readQueue(
   const progress = { step, queue: source.keys.name };
   const [meta, lastId] = await source.read<[string[], string | null]>(['HGETALL', 'meta'], ['GET', 'id']);
   const fields = pairsOf(meta);
-  // Every `new Queue` writes these two fields, unless it has `skipMetasUpdate`.
+  // Leave these two fields out of the digest, because every `new Queue` without `skipMetasUpdate` writes them.
   const settings = fields
     .filter(([name]) => name !== 'version' && name !== 'opts.maxLenEvents')
     .map(String)
@@ -291,7 +299,7 @@ function reportOf(
   return { name: source.keys.name, jobs, counts, schedulers, requeued, withoutData, wasCopiedBefore };
 }
 
-/** Throws if there is a problem. */
+/** Throws an error that lists the problems, unless there are none. */
 function refuse(heading: string, problems: readonly string[]): void {
   if (problems.length === 0) return;
   const lines = problems.slice(0, listedProblemsMax).map((problem) => `\n- ${problem}`);

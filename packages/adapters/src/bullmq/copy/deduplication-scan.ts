@@ -2,11 +2,12 @@
 type Run = (command: string[]) => Promise<unknown>;
 
 /**
- * Finds the deduplication keys of all queues on one Redis node. A scan visits the whole database, so the queues and the passes
- * of a copy share one. Only an add makes such a key, and the copy notices every add by the queue's stamp.
+ * Finds the deduplication keys of all queues on one Redis node. `SCAN` visits the whole database, so one scan serves
+ * all queues and all passes of a copy. That is safe, because only adding a job creates such a key, and the copy notices
+ * every added job.
  */
 export class DeduplicationScan {
-  /** The names that were found, by the beginning of their queue's keys, such as `bull:mail:`. */
+  /** The names of the keys that were found, by their queue's key prefix on Redis, such as `bull:mail:`. */
   readonly #names = new Map<string, Set<string>>();
   #scanning: Promise<void> | undefined;
 

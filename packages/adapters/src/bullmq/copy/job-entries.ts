@@ -1,4 +1,4 @@
-// Turns the jobs of a queue on Redis into keys of the layout.
+// Converts the jobs of a queue on Redis to Quorate's keys and values.
 import type { ChildRecord } from '../operations/parents.ts';
 import { textOf } from '../store/given.ts';
 import {
@@ -14,12 +14,12 @@ import { checkSize, cutFailure, cutStacktrace } from '../store/limits.ts';
 import type { Entry, Reading } from './reading.ts';
 import { type Command, type List, listNames, lists, type Member, pairsOf } from './redis-queue.ts';
 
-/** The lines of a log that one command reads. Each may have 400 KiB. */
+/** One command reads only this many lines of a job's log, because each line may have 400 KiB. */
 const logLines = 32;
 
 type Hash = Readonly<Record<string, string | undefined>>;
 
-/** The replies to `commandsOf`. */
+/** Redis' replies to the commands that `commandsOf` returns for one job. */
 type Replies = [
   hash: string[],
   locks: number,
@@ -37,7 +37,7 @@ type Found = Member & {
   readonly children: Readonly<Record<ChildKind, readonly string[]>>;
 };
 
-/** A further read for a job, whose reply may be large. */
+/** A further read for a job, such as a part of its log. It is sent separately, because its reply may be large. */
 type Detail = { readonly id: string; readonly command: Command; entriesOf(reply: never): Entry[] };
 
 function commandsOf({ id }: Member): Command[] {
@@ -72,7 +72,10 @@ export async function* jobEntries(reading: Reading): AsyncGenerator<Entry[], voi
   }
 }
 
-/** Counts a job. Returns null if Redis lists an id without a job, which BullMQ's workers skip too. */
+/**
+ * Parses Redis' replies for one job, and counts the job in `reading`. Returns null if Redis lists the id but has no
+ * such job. BullMQ's workers skip such ids too.
+ */
 function take(reading: Reading, list: List, member: Member, replies: Replies): Found | null {
   const [fields, locks, lines, unprocessed, failed, processed, ignored] = replies;
   const hash: Hash = Object.fromEntries(pairsOf(fields));
@@ -88,7 +91,7 @@ function take(reading: Reading, list: List, member: Member, replies: Replies): F
   if (list === 'active') reading.requeued.push(member.id);
   reading.jobs += 1;
   reading.counts[lists[list]] += 1;
-  // The order of a set can differ between two passes.
+  // Sort the children, because Redis may list a set in another order in the next pass, which would change the digest.
   for (const keys of [unprocessed, processed, ignored]) keys.sort();
   return { ...member, list, hash, lines, children: { unprocessed, failed, processed, ignored } };
 }
@@ -106,7 +109,8 @@ function entriesOf(reading: Reading, job: Found): Entry[] {
   } satisfies JobRecord);
   checkSize('id', id);
   checkSize('name, data and options', record);
-  // What a run has added goes into the status key, so that it does not count against the limit of the data.
+  // Store results, progress and failures in the status key, so that they do not count against the size limit of the
+  // job's data.
   const status = JSON.stringify({ ...initial, ...changesOf(job) });
   return [
     { key: keys.job(id), value: record },
@@ -117,15 +121,18 @@ function entriesOf(reading: Reading, job: Found): Entry[] {
   ];
 }
 
-/** `position` counts the queue's jobs in the order of running. */
+/**
+ * Returns the status with which a copied job is stored. `position` numbers the queue's jobs in the order in which they
+ * will run.
+ */
 function initialOf({ list, score, hash, children }: Found, position: number): Status {
   const state = lists[list];
   const priority = Number(hash['priority']) || undefined;
   let order = digits(score);
   if (state === 'waiting') order = waitingOrder(position);
-  // The low 12 bits of this score order the jobs of one millisecond.
+  // A delayed job's score on Redis is its due time, followed by 12 bits that order the jobs of one millisecond.
   if (state === 'delayed') order = delayedOrder(score / 2 ** 12, position);
-  // The low 32 bits of this score count the jobs. They are 0 for a job that was put at the front.
+  // The low 32 bits of a prioritized job's score are a sequence number. They are 0 for a job that was put at the front.
   if (state === 'prioritized') order = prioritizedOrder(priority ?? 0, score % 2 ** 32 === 0 ? 0 : position);
   return {
     state,
@@ -195,7 +202,8 @@ function* detailsOf(reading: Reading, { id, list, hash, lines, children }: Found
   }
   const parent = parentIn(hash);
   if (parent === undefined || list === 'completed' || parent.queueKey === keys.name) return;
-  // A failed child may be all that is left of its flow, so ask whether the parent still waits for it.
+  // Ask Redis whether the parent in the other queue still waits for this job. A failed child may be all that is left of
+  // its flow.
   const entriesOf = (isAwaited: number): Entry[] => {
     if (isAwaited > 0) reading.flowQueues.set(parent.queueKey, id);
     return [];
@@ -204,7 +212,10 @@ function* detailsOf(reading: Reading, { id, list, hash, lines, children }: Found
   yield { id, command: ['SISMEMBER', key, `${keys.name}:${id}`], entriesOf };
 }
 
-/** `child` is BullMQ's key of the child. Both a prefix and an id can have colons, so only a known name tells where the id begins. */
+/**
+ * Converts a parent's record of a child. `child` is BullMQ's key, such as `bull:mail:17`. Both a prefix and an id can
+ * contain colons, so the key is split after a known queue name if possible.
+ */
 function childEntry(reading: Reading, id: string, kind: ChildKind, child: string, value?: unknown): Entry {
   const known = reading.names.find((name) => child.startsWith(`${name}:`));
   const queue = known ?? child.slice(0, child.lastIndexOf(':'));

@@ -1,4 +1,4 @@
-// Turns what a queue on Redis has besides its jobs into keys of the layout.
+// Converts a Redis queue's schedulers, deduplication ids, metrics and rate limit to Quorate's keys and values.
 import { ttlSecondsOf } from '../operations/deduplication.ts';
 import { optionOf } from '../store/given.ts';
 import type { Deduplication, Limiter, Metrics, Scheduler, Successor } from '../store/layout.ts';
@@ -6,7 +6,10 @@ import { checkSize } from '../store/limits.ts';
 import type { Entry, Reading } from './reading.ts';
 import { type Member, pairsOf } from './redis-queue.ts';
 
-/** One commit must hold a scheduler and its next job, and each has the template. */
+/**
+ * The size limit of a scheduler's job template. One commit writes the template twice, in the scheduler and in its next
+ * job.
+ */
 const templateMaxKiB = 690;
 
 export async function* queueEntries(reading: Reading): AsyncGenerator<Entry[], void> {
@@ -25,10 +28,11 @@ export async function* queueEntries(reading: Reading): AsyncGenerator<Entry[], v
 
 function schedulerEntries(reading: Reading, { id, score: next }: Member, fields: string[]): Entry[] {
   const { source } = reading;
-  // BullMQ deletes such a leftover when it lists the schedulers. The oldest repeatable jobs have their rules in the id.
+  // Skip a listed scheduler that has no hash, because BullMQ deletes such leftovers too. But an id with five or more
+  // parts is an old repeatable job, whose rules are in the id.
   if (fields.length === 0 && id.split(':').length < 5) return [];
   const hash: Record<string, string | undefined> = Object.fromEntries(pairsOf(fields));
-  // BullMQ too recognizes a scheduler by its count of iterations.
+  // Like BullMQ, tell a job scheduler from an old repeatable job by its field `ic`, the count of iterations.
   if (hash['ic'] === undefined) {
     throw new Error(
       `this is a \`repeat\` job of BullMQ 5, named ${hash['name'] ?? id.split(':')[0]}, or a job scheduler of an early release 5. On the latest BullMQ 5, call upsertJobScheduler for it, and remove a \`repeat\` job with removeRepeatableByKey`,
@@ -67,7 +71,8 @@ async function* deduplicationEntries(reading: Reading): AsyncGenerator<Entry[], 
   const types = source.readEach<string, [string]>(await source.deduplicationNames(), (name) => [
     ['TYPE', name],
   ]);
-  // A job with the id `de` or `dn` has such keys too, for its log and its children.
+  // Check each key's type, because the log and the children of a job with the id `de` or `dn` have keys with the same
+  // beginning.
   for await (const [name, [type]] of types) {
     if (name.startsWith('de:') && type === 'string') held.push(name.slice(3));
     if (name.startsWith('dn:') && type === 'hash') successorIds.push(name.slice(3));

@@ -1,12 +1,15 @@
 import type { State } from '../store/layout.ts';
 import type { RedisQueue } from './redis-queue.ts';
 
-/** A key of the layout, with its value. */
+/** A key and value to write to Quorate. */
 export type Entry = {
   readonly key: string;
   readonly value: string;
   readonly ttlSeconds?: number | undefined;
-  /** Time alone changes or removes this entry, so it does not show whether the source has changed. */
+  /**
+   * True if the entry expires, as a rate limit's window does. It is left out of the digest, because it changes even if
+   * nobody writes to Redis.
+   */
   readonly isTimed?: boolean;
 };
 
@@ -28,7 +31,10 @@ export class Reading {
   readonly withoutData: string[] = [];
   jobs = 0;
   schedulers = 0;
-  /** The queues that unfinished flows reach, each with the id of one job of such a flow. */
+  /**
+   * The queues that this queue's unfinished flows reach, each with the id of one job of such a flow, for the error
+   * message.
+   */
   readonly flowQueues = new Map<string, string>();
 
   constructor(source: RedisQueue, names: readonly string[]) {
@@ -36,12 +42,15 @@ export class Reading {
     this.names = names.toSorted((a, b) => b.length - a.length);
   }
 
-  /** `subject` is a part of the queue, such as `job 17`. */
+  /** Notes a problem that prevents the copy. `subject` is the affected part of the queue, such as `job 17`. */
   refuse(subject: string, problem: string): void {
     this.problems.push(`${this.source.keys.name}, ${subject}: ${problem}`);
   }
 
-  /** Makes the entries of a subject. If that throws, as beyond a limit, it notes the problem instead. */
+  /**
+   * Returns the result of `entriesOf`. If that throws, as for a job above a size limit, notes the problem and returns
+   * no entries.
+   */
   convert(subject: string, entriesOf: () => Entry[]): Entry[] {
     try {
       return entriesOf();

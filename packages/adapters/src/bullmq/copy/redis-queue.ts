@@ -11,21 +11,27 @@ export type SourceQueue = {
   getBackend(): unknown;
 };
 
-/** The part of BullMQ's `IRedisClient` that each of its drivers implements in the same way. */
+/** The part of BullMQ's `IRedisClient` that works in the same way with each of its Redis drivers. */
 type ScriptRunner = {
   readonly isCluster?: boolean;
   defineCommand(name: string, definition: { readonly numberOfKeys: number; readonly lua: string }): void;
   runCommand(name: string, args: string[]): Promise<unknown>;
 };
 
-/** A key that is text is a name within the queue, such as `wait`. */
+/**
+ * A Redis command. A `key` that is text is relative to the queue, such as `wait`. `{ whole }` gives a complete Redis
+ * key.
+ */
 export type Command = readonly [
   name: string,
   key: string | { readonly whole: string },
   ...args: (string | number)[],
 ];
 
-/** Redis' lists of jobs, in the order of running, and the state that each gives its jobs. BullMQ 5 moves `wait` to `paused`. */
+/**
+ * Redis' lists of jobs, in the order in which their jobs run, and the state that those jobs get in Quorate. BullMQ 5
+ * moves the list `wait` to `paused` when a queue is paused.
+ */
 export const lists = {
   active: 'waiting',
   paused: 'waiting',
@@ -39,16 +45,16 @@ export const lists = {
 export type List = keyof typeof lists;
 export const listNames = Object.keys(lists) as List[];
 
-/** The scans of one copy, by connection and then by Redis Cluster's hash tag. */
+/** The scans for deduplication keys of one copy, by connection and then by Redis Cluster's hash tag. */
 export type Scans = Map<object, Map<string, DeduplicationScan>>;
 
 export type Member = { readonly id: string; readonly score: number };
 
-/** A driver may return the replies to these commands as text, as ioredis does with `stringNumbers`. */
+/** These commands reply with integers, which a driver may return as text, as ioredis does with `stringNumbers`. */
 const integerCommands: ReadonlySet<unknown> = new Set(['EXISTS', 'LLEN', 'PTTL', 'SISMEMBER', 'ZCARD']);
 
 const pageItems = 250;
-/** BullMQ's connections wait for a missing server without a limit. */
+/** The copy needs its own timeout, because BullMQ's connections wait for an unreachable Redis for ever. */
 const replyTimeoutMs = 60_000;
 
 /**
@@ -105,7 +111,9 @@ export class RedisQueue {
     return new RedisQueue(queue, redis, scans, signal);
   }
 
-  /** BullMQ shortens the names of some options on Redis. */
+  /**
+   * Parses a job's stored options with BullMQ's own code, because BullMQ shortens the names of some options on Redis.
+   */
   decodeOptions(text: string | null | undefined): JobsOptions {
     const { Job } = this.#queue as unknown as { Job: { optsFromJSON(text: string): JobsOptions } };
     return Job.optsFromJSON(text || '{}');
@@ -115,7 +123,10 @@ export class RedisQueue {
     return (await this.#run([commands.map((command) => this.#toArguments(command))]))[0] as Replies;
   }
 
-  /** Yields each item with the replies to its commands. It holds about 1 MiB of replies at a time. */
+  /**
+   * Runs the commands for each item, and yields the item with their replies. Only about 1 MiB of replies is in memory
+   * at a time.
+   */
   async *readEach<Item, Replies extends unknown[]>(
     items: readonly Item[],
     commandsOf: (item: Item) => Command[],
@@ -127,7 +138,7 @@ export class RedisQueue {
     }
   }
 
-  /** Yields the pages of a list or sorted set, with the member that is next in line first. */
+  /** Yields the members of a Redis list or sorted set in pages, beginning with the job that would run next. */
   async *members(name: List | 'repeat'): AsyncGenerator<Member[], void> {
     for (let start = 0; ; start += pageItems) {
       const end = start + pageItems - 1;
@@ -138,7 +149,8 @@ export class RedisQueue {
       const page = isList
         ? reply.reverse().map((id) => ({ id, score: 0 }))
         : pairsOf(reply).map(([id, score]) => ({ id, score: Number(score) }));
-      // Older releases of BullMQ put markers among the waiting jobs.
+      // Skip the ids that begin with `0:`. They are not jobs, but markers that older releases of BullMQ put among the
+      // waiting jobs.
       yield isList ? page.filter(({ id }) => !id.startsWith('0:')) : page;
       if (page.length < pageItems) return;
     }
@@ -152,7 +164,10 @@ export class RedisQueue {
     );
   }
 
-  /** `stamp` changes with nearly every call that changes the queue. `jobs` includes markers. */
+  /**
+   * Reads a cheap fingerprint of the queue: `stamp` changes with nearly every write to it. `jobs` is the number of its
+   * jobs, including old markers.
+   */
   async readStamp(): Promise<{ readonly stamp: string; readonly jobs: number }> {
     const replies = await this.read(
       ['GET', 'id'],
@@ -179,7 +194,8 @@ export class RedisQueue {
 }
 
 function joinScan(scans: Scans, queue: SourceQueue, redis: ScriptRunner): DeduplicationScan {
-  // BullMQ wraps a shared client of node-redis or Bun anew for each queue.
+  // Identify the connection by the client that the program gave, because BullMQ wraps a shared client of node-redis or
+  // Bun anew for each queue.
   const given = (queue as { opts?: { connection?: { connect?: unknown } } }).opts?.connection;
   const connection = typeof given?.connect === 'function' ? given : redis;
   // In Redis Cluster a scan sees one node, and only keys with the same hash tag are sure to share a node.

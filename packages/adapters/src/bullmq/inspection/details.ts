@@ -1,4 +1,5 @@
-// One queue's schedulers, active jobs and failures. The fields are picked one by one, so that no data, result or token gets out.
+// Reads one queue's schedulers, active jobs and failures for `quorate queues NAME`. Fields are copied one by one, so
+// that the output never has a job's data, result or lock token.
 import type { CallOptions, KeyValue, QuorateClient } from '@quorate/client';
 import { textOf } from '../store/given.ts';
 import {
@@ -14,22 +15,22 @@ import type { FoundQueue } from './find-queues.ts';
 import { dateOf, StoredValues } from './stored-values.ts';
 
 export type QueueDetails = {
-  /** The number of all schedulers. */
+  /** The total number of schedulers, which can be more than `schedulers` lists. */
   readonly schedulerCount: number;
-  /** The next one first. A scheduler has stopped if its latest job has finished, or is `missing`. */
+  /** Sorted by due time, earliest first. A scheduler has stopped if its latest job has finished, or is `missing`. */
   readonly schedulers: readonly {
     readonly id: string;
     readonly nextDueAt: Date | null;
     readonly jobState: State | 'missing';
   }[];
-  /** The oldest first. A job without a `deadline` has no claim. */
+  /** The active jobs, oldest first. `deadline` is when the job's lock expires, or null if it has no lock. */
   readonly active: readonly {
     readonly id: string;
     readonly startedAt: Date | null;
     readonly deadline: Date | null;
     readonly processedBy: string | null;
   }[];
-  /** The latest first. */
+  /** The failed jobs, most recent first. */
   readonly failures: readonly {
     readonly id: string;
     readonly failedAt: Date | null;
@@ -38,10 +39,10 @@ export type QueueDetails = {
   readonly problem: string | null;
 };
 
-/** A status can have 500 KiB, and a job's record 1 MiB. */
+/** Only this many jobs are read at once, because a job's status can have 500 KiB, and its data 1 MiB. */
 const jobsAtOnce = 16;
 
-/** Reads the first `limit` of each list, at one revision. */
+/** Reads up to `limit` schedulers, active jobs and failed jobs, all at one revision. */
 export async function readDetails(
   store: QuorateClient,
   queue: FoundQueue,
@@ -103,7 +104,10 @@ export async function readDetails(
   };
 }
 
-/** Checks the fields that are shown as text. Release 0.9.0 stores a number as it was given. */
+/**
+ * Checks that the fields which are shown as text are not objects. A number is valid, because release 0.9.0 did not
+ * convert numbers to text.
+ */
 function isStatus(status: Status | undefined): boolean {
   return (
     typeof status?.state === 'string' &&

@@ -4,16 +4,19 @@ import { isQueueKey, QueueKeys, queueOf } from '../store/layout.ts';
 export type FoundQueue = {
   /** The name that the program gave, such as `mail`. */
   readonly name: string;
-  /** With BullMQ's option `prefix`, such as `bull:mail`. */
+  /** The name with BullMQ's option `prefix` before it, such as `bull:mail`. */
   readonly qualifiedName: string;
 };
 
-/** One page covers several small queues. The rest of a larger one is skipped. */
+/**
+ * One page of keys can cover several small queues. If a page ends within a queue, the next page starts after that
+ * queue.
+ */
 const pageKeys = 100;
 
 /**
- * Finds the first `max` queues in a namespace, in the order of their keys. It goes from folder to folder, because a queue may
- * lack `meta` or any other single key.
+ * Finds the first `max` queues in a namespace, in the order of their keys. It jumps from one queue's key prefix to the
+ * next, because no single key, not even `meta`, exists in every queue.
  */
 export async function findQueues(
   store: QuorateClient,
@@ -34,7 +37,10 @@ export async function findQueues(
   return { queues: [...names].slice(0, max).map(foundQueue), isComplete: names.size <= max };
 }
 
-/** The queues that a name can mean. For a qualified name, this reads only that queue's keys. */
+/**
+ * Finds the queues with this name, under any of BullMQ's prefixes. For a qualified name, such as `bull:mail`, it reads
+ * only that queue's keys.
+ */
 export async function findQueuesNamed(
   store: QuorateClient,
   name: string,
@@ -50,7 +56,10 @@ function foundQueue(qualifiedName: string): FoundQueue {
   return { name: qualifiedName.slice(qualifiedName.lastIndexOf(':') + 1), qualifiedName };
 }
 
-/** The first possible key after the top folder of `key`, or after the key itself if it is in none. `0` follows `/`. */
+/**
+ * Returns the first possible key after all keys that share the first segment of `key`. It ends with `0`, the character
+ * after `/`. For a key without `/`, returns the key directly after it.
+ */
 function afterFolder(key: Buffer): Uint8Array {
   const slash = key.indexOf('/');
   return slash < 0

@@ -4,11 +4,17 @@ import { StoredValues } from './stored-values.ts';
 import type { QueueSummary } from './summary.ts';
 
 export type ExaminedQueue = QueueSummary & {
-  /** The delayed jobs that are due, and the active jobs past their deadline. `hasMoreActive` says that not all were examined. */
+  /**
+   * The numbers of delayed jobs that are due, and of active jobs whose locks have expired. `hasMoreActive` is true if
+   * not all active jobs were examined.
+   */
   readonly overdue?: { readonly delayed: number; readonly active: number; readonly hasMoreActive: boolean };
 };
 
-/** No index has the deadlines, so each takes a status, which can have 500 KiB. */
+/**
+ * Only this many active jobs are examined, because a lock's deadline is stored only in the job's status, which can have
+ * 500 KiB.
+ */
 const examinedMax = 16;
 
 /** Adds `overdue` to the summary of a queue that has active or delayed jobs and no worker. Takes at most two requests. */
@@ -35,7 +41,7 @@ export async function withOverdueJobs(
   const [delayed, ...statuses] = results as readonly RangePage[];
   const active = statuses
     .map(({ items }) => values.parse<Status>(items[0], ({ state }) => typeof state === 'string'))
-    // As in the check for stalled jobs, an active job without a claim is overdue.
+    // As in the check for stalled jobs, an active job without a lock is overdue.
     .filter((status) => status?.state === 'active' && (status.claim?.deadline ?? 0) < now).length;
   const overdue = { delayed: delayed?.count ?? 0, active, hasMoreActive: oldest.count > examinedMax };
   return { ...queue, overdue, problem: queue.problem ?? values.problem };

@@ -2,10 +2,13 @@ import type { KeyValue } from '@quorate/client';
 
 /** Parses the values of one queue. It notes a damaged value instead of throwing, so that the rest can still be shown. */
 export class StoredValues {
-  /** Names the first damaged key. It quotes no value, because that may hold a job's data. */
+  /** Describes the first problem that was found. It never quotes a value, because that may contain a job's data. */
   problem: string | null = null;
 
-  /** Null if the key is missing, or if its value is no JSON object that `isValid` accepts. */
+  /**
+   * Returns null if the key is missing. Also returns null, and notes a problem, if the value is not a JSON object that
+   * `isValid` accepts.
+   */
   parse<Value>(entry: KeyValue | null | undefined, isValid: (value: Value) => boolean): Value | null {
     if (entry === null || entry === undefined) return null;
     try {
@@ -18,14 +21,17 @@ export class StoredValues {
     return null;
   }
 
-  /** Notes an entry of an index without a job, which a partial undo or a deletion by hand can leave. */
+  /** Notes that an index lists a job that does not exist. A partial undo or a deletion by hand can cause that. */
   noteMissingJob(id: string): null {
     this.problem ??= `the job ${id} is listed, but its keys are missing`;
     return null;
   }
 }
 
-/** Null for anything that is no time. Release 0.9.0 stores a `timestamp` that was given as text unconverted. */
+/**
+ * Converts milliseconds since 1970 to a `Date`, or to null if they are invalid. It accepts text, because release 0.9.0
+ * stored a `timestamp` as it was given.
+ */
 export function dateOf(ms: unknown): Date | null {
   const date = new Date(typeof ms === 'number' || typeof ms === 'string' ? Number(ms) : NaN);
   return Number.isNaN(date.getTime()) ? null : date;

@@ -17,12 +17,12 @@ import { dateOf, StoredValues } from './stored-values.ts';
 export type QueueSummary = FoundQueue & {
   /** Null if the queue has an unknown layout, or if its copy is unfinished. */
   readonly counts: Readonly<Record<State, number>> | null;
-  /** The connected workers. A killed one counts for ten more seconds. */
+  /** The number of connected workers. A killed worker is counted for ten more seconds, until its lease expires. */
   readonly workers: number;
   readonly isPaused: boolean;
   /** When the waiting job that runs next was created. */
   readonly headCreatedAt: Date | null;
-  /** What is wrong with the stored queue. */
+  /** Describes what is wrong with the stored queue, such as a damaged value. Null if nothing is. */
   readonly problem: string | null;
 };
 
@@ -36,7 +36,7 @@ export async function readSummaries(
   return readEach(queues, async (queue) => readSummary(store, queue, callOptions));
 }
 
-/** Calls `read` for a few queues at a time, and keeps their order. */
+/** Calls `read` for a few queues at a time, and returns the results in the order of `queues`. */
 export async function readEach<Queue, Result>(
   queues: readonly Queue[],
   read: (queue: Queue) => Promise<Result>,
@@ -49,7 +49,10 @@ export async function readEach<Queue, Result>(
   return results;
 }
 
-/** Takes at most three requests, unless the queue has thousands of clients. Of each index, it reads the count and one key. */
+/**
+ * Reads a queue's job counts and workers. It takes at most three requests, unless the queue has thousands of workers
+ * and listeners.
+ */
 export async function readSummary(
   store: QuorateClient,
   queue: FoundQueue,

@@ -5,18 +5,21 @@ const fetchPauseMs = 1_000;
 const pausesByClient = new WeakMap<object, FetchPause>();
 
 /**
- * Jobs that block the event loop back to back leave a check for stalled jobs no time to see the store answer quickly. Such a
- * check asks for a breather after each block: a pause of a second in the claims of the process. That also frees a store that the process hosts.
+ * Pauses the fetches of all workers of one client for a second. This is unrelated to BullMQ's `queue.pause`.
+ *
+ * The check for stalled jobs takes a job away only after it has seen the store answer quickly. If processors block the
+ * event loop back to back, no answer seems quick. So the check requests a fetch pause after each block. The pause also
+ * lets the store work if this process hosts it.
  */
 export class FetchPause {
-  /** The factories of one client share an instance. */
+  /** Returns the client's instance, which all backend factories with that client share. */
   static of(client: object): FetchPause {
     const fetchPause = pausesByClient.get(client) ?? new FetchPause();
     pausesByClient.set(client, fetchPause);
     return fetchPause;
   }
 
-  /** The checks that have asked since the last breather began. */
+  /** The checks for stalled jobs that have requested a pause since the last pause began. */
   readonly #checks = new Set<object>();
   #running: Promise<void> | null = null;
 
@@ -32,12 +35,15 @@ export class FetchPause {
     this.#checks.delete(check);
   }
 
-  /** All claims share one breather. */
+  /** Resolves when the pause is over. Concurrent fetches wait for the same pause. */
   async wait(): Promise<void> {
     await (this.#running ??= this.#run().then(() => void (this.#running = null)));
   }
 
-  /** A job that was claimed just before can block through the breather, so that is repeated. Only once, because other code may block for ever. */
+  /**
+   * A job that was fetched just before the pause can block the event loop throughout it. A check then requests another
+   * pause, which follows at once. There is no third, because other code may block the event loop for ever.
+   */
   async #run(): Promise<void> {
     for (let round = 0; round < 2 && this.#checks.size > 0; round += 1) {
       this.#checks.clear();

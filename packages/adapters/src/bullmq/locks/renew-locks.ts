@@ -4,20 +4,25 @@ import type { QueueReader } from '../store/queue-reader.ts';
 import { fromJson } from '../store/queue-transaction.ts';
 
 const commitJobsMax = 64;
-/** In UTF-16 code units, each of which can take three bytes. */
+/** The most text that one commit of renewals writes, in UTF-16 code units. Each unit can take three bytes. */
 const commitMaxLength = 256 * 1024;
 
 export type Renewal = {
   readonly id: string;
   readonly token: string;
   readonly durationMs: number;
-  /** Whether a later deadline stays, because the program may have asked for a longer lock. */
+  /**
+   * If true, the renewal never moves the lock's deadline back, because the program may have extended the lock by a
+   * longer time.
+   */
   readonly keepsLater: boolean;
 };
 
 /**
- * Renews claims outside the lane, and resolves to whether each is still held. A renewal depends only on its own job's
- * status, so other jobs cannot delay it. It is idempotent, and so needs no receipt.
+ * Renews the locks of jobs, and resolves to whether the worker still holds each lock.
+ *
+ * Renewals bypass the queue's `Lane`, and check only their own job's status, so other jobs cannot delay them. A renewal
+ * is idempotent, so it can simply be repeated if its outcome is unknown.
  */
 export async function renewLocks(reader: QueueReader, renewals: readonly Renewal[]): Promise<boolean[]> {
   const { client, keys, callOptions } = reader;
@@ -55,7 +60,10 @@ export async function renewLocks(reader: QueueReader, renewals: readonly Renewal
   return held;
 }
 
-/** A job's own calls, such as `updateProgress`, could overtake every plain renewal, so this one takes a turn. */
+/**
+ * Renews a lock whose first renewal has conflicted. The job's own calls, such as `updateProgress`, could make every
+ * such renewal conflict. So this uses `transact`, in which conflicting transactions take turns.
+ */
 async function renewInTurn({ client, keys, callOptions }: QueueReader, renewal: Renewal): Promise<boolean> {
   const key = keys.status(renewal.id);
   return client.transact(
@@ -68,7 +76,7 @@ async function renewInTurn({ client, keys, callOptions }: QueueReader, renewal: 
   );
 }
 
-/** The status with the new deadline, or null if the job has no claim with this token. */
+/** Returns the job's status with the lock's new deadline, or null if the job is not locked with this token. */
 function renewed(text: string | null, { token, durationMs, keepsLater }: Renewal): string | null {
   const status = fromJson<Status>(text);
   if (status?.claim === undefined || status.claim.token !== token) return null;

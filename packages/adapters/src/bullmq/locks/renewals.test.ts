@@ -4,7 +4,7 @@ import { Renewals } from './renewals.ts';
 
 const lockDuration = 10_000;
 
-/** Renewals that each end `latencyMs` after their start, on a clock that only they advance. */
+/** Makes a `Renewals` with a fake clock. Each renewal advances the clock to `latencyMs` after the renewal's start. */
 function start(context: TestContext, settings = { lockDuration }) {
   const state = { nowMs: 0, latencyMs: 0, writes: 0 };
   context.mock.method(performance, 'now', () => state.nowMs);

@@ -3,29 +3,39 @@ import { noToken } from '../store/given.ts';
 import type { Conflicts } from '../runner/starvation.ts';
 import type { Renewal } from './renew-locks.ts';
 
-/** A program that fetches jobs by hand may never end some of them, so a worker remembers only this many locks beyond its concurrency. */
+/**
+ * A worker tracks at most this many locks beyond its concurrency, because a program that calls `getNextJob` itself may
+ * never finish some jobs.
+ */
 const spareLocksMax = 10_000;
-/** A renewal that has waited through an outage is repeated, but a store that is always slow must not hold a worker for ever. */
+/**
+ * A renewal that has waited through an outage stores an outdated deadline, so it is repeated. The attempts are limited,
+ * because a store that is always slow would otherwise block the worker for ever.
+ */
 const lateRenewalsMax = 3;
 /**
- * A job's end is the call that completes, fails or moves it. An end that has conflicted for this many times `lockDuration` may
- * never commit, so its job is left to stall.
+ * If the call that finishes a job has conflicted for this many times `lockDuration`, it may never commit. The job's
+ * lock is then no longer renewed, so the job stalls and runs again.
  */
 const conflictingLockDurationsMax = 10;
 /**
- * A renewal makes the worker's own commit for that job conflict, and a commit takes as long as three renewals. So if renewals are
- * slow, as in a process that computes, a lock lasts this many times as long as a renewal takes. Several commits then fit between two renewals.
+ * Renewing a job's lock makes the worker's own pending commit for that job conflict. So a worker with slow renewals, as
+ * in a process that computes, *stretches* its locks: they last this many times as long as a renewal takes.
  */
 const renewalsPerLock = 24;
+/** Locks are stretched only if a renewal takes at least this long. */
 const slowRenewalMs = 100;
 const defaultLockDurationMs = 30_000;
-/** A dead worker's jobs wait for its locks to end, so only a `lockDuration` below BullMQ's default is ever stretched. */
+/**
+ * Locks are never stretched beyond BullMQ's default `lockDuration`, because a dead worker's jobs wait until their locks
+ * expire.
+ */
 const stretchedMaxMs = defaultLockDurationMs;
 
-/** Renews locks, and resolves to whether each is still held. */
+/** Renews locks in the store, and resolves to whether the worker still holds each lock. */
 export type Renewer = { renew(renewals: readonly Renewal[]): Promise<boolean[]> };
 
-/** Without `durationMs`, a renewal is for `lockMs`. */
+/** Without `durationMs`, the lock is renewed for `Renewals.lockMs`. */
 type RenewalRequest = Omit<Renewal, 'durationMs'> & { readonly durationMs?: number };
 
 export type RenewalSettings = {
@@ -34,7 +44,7 @@ export type RenewalSettings = {
   readonly skipLockRenewal?: boolean | undefined;
 };
 
-/** `sinceMs` is when the lock was requested, by `performance.now()`. */
+/** The lock that a fetch has asked for. `sinceMs` is when the fetch began, by `performance.now()`. */
 export type LockRequest = {
   readonly token: string;
   readonly lockDuration: number;
@@ -44,21 +54,24 @@ export type LockRequest = {
 type HeldLock = {
   readonly id: string;
   readonly token: string;
-  /** Counts the worker's locks. */
+  /** The job's position in the order in which this worker has fetched its jobs. */
   readonly number: number;
-  /** When the lock or its last renewal was requested, by `performance.now()`, and for how long. */
+  /**
+   * When the lock or its last renewal was requested, by `performance.now()`. The lock lasts for `durationMs` from then.
+   */
   sinceMs: number;
   durationMs: number;
-  /** The conflicts of the operation that ends the lock. Null before that operation, and after it has failed. */
+  /** The conflicts that the call which finishes the job has met so far. Null while no such call is pending. */
   finishConflicts: Readonly<Conflicts> | null;
 };
 
 /**
- * Keeps the locks of one worker. BullMQ renews a lock only while its processor runs, so this class renews:
+ * Renews the locks of one worker's jobs. BullMQ itself renews a lock only while the job's processor runs, so this class
+ * renews:
  *
- * - a job whose end has not committed yet;
- * - the jobs that BullMQ has not started, while it waits for further locks;
- * - all jobs while one call holds BullMQ up for long, and once after any late call.
+ * - a job whose *finish* has not committed yet, which is the call that completes, fails, delays or otherwise moves it;
+ * - the jobs that BullMQ has fetched but not started, while BullMQ waits for further fetches;
+ * - all jobs while BullMQ is waiting long for one call, and once after any call that took half of a lock's duration.
  *
  * It renews nothing else, because a job that the program has abandoned must stall.
  */
@@ -68,18 +81,21 @@ export class Renewals {
   readonly #closed: AbortSignal;
   readonly #locks = new Map<string, HeldLock>();
   #fetchCount = 0;
-  /** BullMQ starts jobs in the order of their locks, and has started those up to this number. */
+  /** BullMQ starts jobs in the order in which it has fetched them. It has started all jobs up to this `number`. */
   #started = 0;
-  /** The calls that hold BullMQ up, oldest first. */
+  /** The pending calls of `renewDuring`, oldest first. */
   readonly #awaitedCalls = new Set<{ readonly sinceMs: number }>();
   #followsLateCall = false;
   #isWatching = false;
   #isRenewing = false;
-  /** How long the last two renewals have taken that did not overlap. An outage delays only one of them, so the shorter time counts. */
+  /**
+   * The durations of the last two renewals that did not overlap. The shorter one counts, so that one outage does not
+   * stretch the locks.
+   */
   #latenciesMs = [0, 0];
   #measuredMs = -Infinity;
 
-  /** `closed` ends the renewals that nobody has asked for. */
+  /** Aborting `closed` stops the automatic renewals. `extend` still works afterwards. */
   constructor(renewer: Renewer, settings: RenewalSettings, closed: AbortSignal) {
     this.#renewer = renewer;
     this.#settings = settings;
@@ -90,7 +106,7 @@ export class Renewals {
     return this.#settings.lockDuration ?? defaultLockDurationMs;
   }
 
-  /** For how long the worker locks and renews jobs now. */
+  /** The duration of new and renewed locks. It is `lockDuration`, or longer while renewals are slow. */
   get lockMs(): number {
     const latencyMs = Math.min(...this.#latenciesMs);
     if (latencyMs < slowRenewalMs || this.#settings.skipLockRenewal) return this.lockDuration;
@@ -98,8 +114,9 @@ export class Renewals {
   }
 
   /**
-   * Takes on a new lock. If its answer has waited through an outage, its deadline is old, so with
-   * `mayWait` this renews it first. Resolves to false if the job has been lost meanwhile.
+   * Starts to track the lock of a job that was just fetched. If the fetch has waited through an outage, the lock may be
+   * about to expire. With `mayWait`, this renews such a lock first, and resolves to false if the worker has already
+   * lost it.
    */
   async add(
     id: string,
@@ -110,26 +127,29 @@ export class Renewals {
     this.#locks.set(id, { id, token, number: ++this.#fetchCount, sinceMs, durationMs, finishConflicts: null });
     if (this.#locks.size > spareLocksMax + (this.#settings.concurrency ?? 1))
       this.#locks.delete(this.#locks.keys().next().value as string);
-    // Short jobs are never renewed, so only a quick lock can show that the process is quick again.
+    // The locks of short jobs are never renewed, so a quick fetch also counts as proof that the stretching can stop.
     if (performance.now() - sinceMs < slowRenewalMs) this.#latenciesMs[1] = 0;
     if (!this.#isWatching && !this.#settings.skipLockRenewal) void this.#watch();
     if (!mayWait || !isLate(sinceMs, durationMs)) return true;
     return (await this.#renew([{ id, token, keepsLater: false }]))[0] === true;
   }
 
-  /** When a lock finds no job, BullMQ starts all jobs that it has. */
+  /** Call this when a fetch has found no job. BullMQ then starts all jobs that it has fetched so far. */
   noteAllStarted(): void {
     this.#started = this.#fetchCount;
   }
 
-  /** BullMQ's next renewal after an outage could come later than the check for stalled jobs, so a late call is followed by renewals. */
+  /**
+   * Call this after each call of the worker. If the call took long, as in an outage, the locks are renewed at once.
+   * BullMQ's own next renewal could come after another worker's check for stalled jobs.
+   */
   noteCall(startMs: number): void {
     if (!this.#isWatching || !isLate(startMs, this.lockMs)) return;
     this.#followsLateCall = true;
     void this.#renewDue();
   }
 
-  /** For a call during which BullMQ starts no job, or renews none. */
+  /** Awaits a call during which BullMQ starts no job, or renews no lock. This class renews the locks meanwhile. */
   async renewDuring<Result>(call: Promise<Result>): Promise<Result> {
     const awaited = { sinceMs: performance.now() };
     this.#awaitedCalls.add(awaited);
@@ -140,7 +160,7 @@ export class Renewals {
     }
   }
 
-  /** The renewals that BullMQ or the program asks for. Resolves to the ids of the jobs that have been lost. */
+  /** Renews locks at the request of BullMQ or the program. Resolves to the ids of the jobs whose locks are lost. */
   async extend(ids: readonly string[], tokens: readonly string[], durationMs: number): Promise<string[]> {
     const locks = ids.map((id, index) => this.#noteStarted(id, tokens[index]));
     const isUsual = durationMs === this.lockDuration;
@@ -157,11 +177,14 @@ export class Renewals {
       ...(!isUsual && { durationMs }),
     }));
     const held = await this.renewDuring(this.#renew(requests));
-    // A job's own end can overtake its renewal, and that is no loss.
+    // If the worker has finished a job during the renewal, the lock is gone, but must not be reported as lost.
     return ids.filter((_, index) => !held[index] && !locks[index]?.finishConflicts);
   }
 
-  /** Keeps a lock until the operation that ends it has committed. That operation resolves to false if the job stays active. */
+  /**
+   * Keeps renewing a job's lock until `result`, the call that finishes the job, has settled. A result of false means
+   * that the job stays active.
+   */
   async renewUntilFinished<Result>(
     { id, token }: Pick<HeldLock, 'id' | 'token'>,
     result: Promise<Result>,
@@ -180,7 +203,9 @@ export class Renewals {
     }
   }
 
-  /** Whether the job's end is under way, and its lock is still renewed. */
+  /**
+   * Whether a call that finishes the job is pending, and has not conflicted for so long that the job is left to stall.
+   */
   isFinishing(id: string): boolean {
     return (this.#locks.get(id)?.finishConflicts?.lostMs ?? Infinity) < conflictingLockDurationsMax * this.lockDuration;
   }
@@ -204,21 +229,24 @@ export class Renewals {
     this.#isWatching = true;
     while (this.#locks.size > 0 && !this.#closed.aborted) {
       await sleep(Math.min(Math.max(this.lockDuration / 8, 100), 5_000), undefined, { ref: false });
-      // BullMQ makes its locks back to back, so no timer fires between them.
+      // BullMQ fetches jobs back to back, with no timer in between. So if no fetch is pending now, it has started all
+      // jobs.
       if (this.#awaitedCalls.size === 0) this.noteAllStarted();
       await this.#renewDue();
     }
     this.#isWatching = false;
   }
 
-  /** Runs one round at a time, so that renewals do not pile up in a slow store. */
+  /**
+   * Renews the locks that are due. Only one round runs at a time, so that renewals do not pile up if the store is slow.
+   */
   async #renewDue(): Promise<void> {
     if (this.#isRenewing) return;
     this.#isRenewing = true;
     do {
       const due = this.#closed.aborted ? [] : this.#due();
       this.#followsLateCall = false;
-      // The worker's next call meets a lost job or a lasting error again, and reports it.
+      // Ignore failures here. The worker's next call meets the lost lock or the lasting error again, and reports it.
       await Promise.allSettled([this.#renew(due)]);
     } while (this.#followsLateCall);
     this.#isRenewing = false;
@@ -232,7 +260,8 @@ export class Renewals {
     const wanted = [...this.#locks.values()].filter(({ id, number, finishConflicts }) =>
       finishConflicts === null ? wantsAll || (oldestCall !== undefined && number > this.#started) : this.isFinishing(id),
     );
-    // A renewal makes the worker's own commit for that job conflict. If all are renewed together, only one commit does.
+    // A renewal makes the worker's pending commit for that job conflict. So renew all locks as soon as one is due: that
+    // spoils one commit, and not one for each job.
     const due = wanted.some((lock) => this.#isLate(lock)) ? wanted : [];
     return due.map(({ id, token }) => ({ id, token, keepsLater: true }));
   }
@@ -258,13 +287,17 @@ export class Renewals {
     const late = requests.filter(
       (_, index) => held[index] && isLate(sinceMs, (renewals[index] as Renewal).durationMs),
     );
-    // If only the repeated renewal fails, the job's own end has usually come in between.
+    // Ignore the result of the repeated renewal. If it finds no lock, the worker has usually finished the job
+    // meanwhile.
     if (attempt < lateRenewalsMax) await this.#renew(late, attempt + 1);
     return held;
   }
 }
 
-/** Whether half of a lock's time has passed since `sinceMs`. With a short lock, BullMQ renews soon enough. */
+/**
+ * Whether half of a lock's duration has passed since `sinceMs`, and at least a second. BullMQ itself renews shorter
+ * locks soon enough.
+ */
 function isLate(sinceMs: number, durationMs: number): boolean {
   return performance.now() - sinceMs > Math.max(durationMs / 2, 1_000);
 }

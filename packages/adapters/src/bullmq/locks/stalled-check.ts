@@ -5,23 +5,32 @@ import type { QueueReader } from '../store/queue-reader.ts';
 import type { QueueOperation } from '../store/queue-transaction.ts';
 import type { FetchPause } from './fetch-pause.ts';
 
-/** After an outage, living workers get this long to reconnect and renew their claims. */
+/**
+ * The grace period is the time that living workers get to reconnect and renew their expired locks. After an outage, it
+ * is this long.
+ */
 const graceMaxMs = 5_000;
 const graceMinMs = 1_000;
 const probeIntervalMs = 100;
-/** A request that takes longer counts as an outage, because renewals may have waited as long. */
+/**
+ * A request that takes longer than this counts as an outage, because other workers' renewals may have been delayed as
+ * long.
+ */
 const answerMaxMs = 1_000;
 /**
- * One probe, which is a read that tests the store, adds at most this much to the grace period, because the store may have
- * answered only at its end.
+ * During the grace period, the check reads from the store repeatedly. One such *probe* counts for at most this much of
+ * the period, because the store may have been unavailable until just before it answered.
  */
 const probeCreditMaxMs = 250;
 
-/** Neither function waits through an outage without a limit, because a look from before an outage must not count after it. */
+/**
+ * `read` and `submit` must time out in an outage. Otherwise the check could act on locks that it has read before the
+ * outage.
+ */
 export type StalledCheckAccess = {
   read<Result>(query: (reader: QueueReader) => Promise<Result>): Promise<Result>;
   submit<Result>(operation: QueueOperation<Result>): Promise<Result>;
-  /** Whether this worker is committing the end of that job. */
+  /** Whether this worker is just committing that job's completion, failure or retry. */
   isFinishing(id: string): boolean;
   readonly fetchPause: FetchPause;
 };
@@ -32,18 +41,23 @@ export type StalledCheckOptions = {
 };
 
 /**
- * Takes jobs away from workers that have stopped renewing their claims. That needs two looks: the first finds an overdue
- * claim, and the second finds it unchanged after quick answers of the store have added up to a grace period. A slow answer
- * adds nothing, because a blocked process cannot know whether the store was blocked too. After a failed request, the check starts again.
+ * BullMQ's check for stalled jobs, which takes jobs away from workers that have stopped renewing their locks.
+ *
+ * The check first scans the active jobs for expired locks. It then waits for a grace period, and takes only the jobs
+ * that are still unchanged. Only time in which the store answers quickly counts for that period: after a slow answer,
+ * the check cannot know whether other workers could reach the store. After a failed request, the check starts again.
  */
 export class StalledCheck {
   readonly #access: StalledCheckAccess;
   readonly #options: StalledCheckOptions;
   /** The last time at which a request was slow or has failed, by `performance.now()`. */
   #outageMs = -Infinity;
-  /** Before its first look, the check cannot know whether an outage has just ended. */
+  /** False before the first scan of the active jobs. The check must then assume that an outage has just ended. */
   #hasScanned = false;
-  /** Whether this run has a reason to pause the claims: a failed request, or an overdue claim that two reads have found unchanged. */
+  /**
+   * True once this run has a reason for a `FetchPause`: a request has failed, or two reads have found the same expired
+   * lock.
+   */
   #mayPauseFetching = false;
 
   constructor(access: StalledCheckAccess, options: StalledCheckOptions) {
@@ -51,7 +65,10 @@ export class StalledCheck {
     this.#options = options;
   }
 
-  /** Resolves to the ids of the jobs that it has put back. Waits through outages until the signal is aborted. */
+  /**
+   * Resolves to the ids of the stalled jobs that were moved back to `waiting`. Retries through outages until the signal
+   * is aborted.
+   */
   async run(signal: AbortSignal): Promise<string[]> {
     this.#mayPauseFetching = false;
     const ending = new AbortController();
@@ -64,7 +81,10 @@ export class StalledCheck {
     }
   }
 
-  /** Asks for fetchPause if requests are slow and the process itself blocks. They would not help against a slow store. */
+  /**
+   * Requests a `FetchPause` if requests are slow and this process's event loop was blocked. If only the store is slow,
+   * a pause would not help.
+   */
   async #watchEventLoop(signal: AbortSignal): Promise<void> {
     const startMs = performance.now();
     while (!signal.aborted) {
@@ -97,22 +117,26 @@ export class StalledCheck {
     );
     const mayFollowOutage = !this.#hasScanned;
     this.#hasScanned = true;
-    // A claim that expires after the grace period's planned end may have expired only because the store was blocked.
+    // Ignore locks that expire after the planned end of the grace period. They may expire only because the store is
+    // blocked.
     const latest = Date.now() + graceMaxMs;
     const isOverdue = ({ deadline }: Suspect): boolean => deadline < Math.min(Date.now(), latest);
-    // A worker that computes ends its jobs late, and must not pause its claims to check on itself.
+    // Skip the jobs that this worker is finishing. If it computes, their locks can expire, but that is no reason for a
+    // fetch pause.
     const others = active.filter(({ id }) => !this.#access.isFinishing(id));
     if (!others.some(isOverdue)) return [];
-    // A slow look can show jobs that have ended since.
+    // If the scan was slow, some of its jobs may have finished since, so read them again.
     const suspects = await this.#timed(this.#access.read(async (reader) => stillUnchanged(reader, others)));
     if (!suspects.some(isOverdue)) return [];
     this.#mayPauseFetching = true;
     await this.#timed(this.#access.submit(proveWritable(keys)));
-    // A worker that checks more often than the grace period lasts cannot miss an outage, so it need not wait as long.
+    // With a short `stalledInterval`, this worker would have noticed any outage. So if it has seen none, a shorter
+    // grace period is enough.
     const usualMs = Math.min(Math.max(stalledInterval, graceMinMs), graceMaxMs);
     const isAfterOutage = mayFollowOutage || performance.now() - this.#outageMs < graceMaxMs;
     for (let seenMs = 0, graceMs = isAfterOutage ? graceMaxMs : usualMs; seenMs < graceMs; ) {
-      // Each probe reads one overdue job, so that a check without quick answers still ends when others have recovered the jobs.
+      // Each probe reads one job with an expired lock. So even if no answer is quick, the loop ends once other workers
+      // have recovered the jobs.
       const probed = suspects.find(isOverdue);
       if (probed === undefined) return [];
       const probeMs = performance.now();
@@ -126,7 +150,8 @@ export class StalledCheck {
       if (this.#outageMs > probeMs) graceMs = graceMaxMs;
       else seenMs += Math.min(performance.now() - probeMs, probeCreditMaxMs);
     }
-    // The other claims of a dead worker have usually run out meanwhile, and were unchanged for as long.
+    // A dead worker's other locks have usually expired during the grace period. Take those jobs too, if they are
+    // unchanged.
     const overdue = suspects.filter(isOverdue);
     const outcomes = await Promise.allSettled(
       overdue.map(async (suspect) => this.#access.submit(takeStalled(keys, suspect, maxStalledCount))),
@@ -135,7 +160,7 @@ export class StalledCheck {
       (_, index) => outcomes[index]?.status === 'fulfilled' && outcomes[index].value,
     );
     const failed = outcomes.find((outcome) => outcome.status === 'rejected');
-    // Report what has been taken. The next check meets the failure again if it lasts.
+    // If some jobs were taken, return their ids despite a failure. If the error lasts, the next check reports it.
     if (failed !== undefined && taken.length === 0) throw failed.reason;
     return taken.map(({ id }) => id);
   }
@@ -148,7 +173,10 @@ export class StalledCheck {
   }
 }
 
-/** The active jobs, newest first, so that the oldest ends up at the front of the queue. */
+/**
+ * Reads the active jobs, newest first. Each stalled job moves to the front of the queue, so the oldest one then runs
+ * first.
+ */
 async function activeJobs(reader: QueueReader): Promise<Suspect[]> {
   const entries = await reader.list({ prefix: reader.keys.index('active') }, { keysOnly: true });
   return readSuspects(reader, entries.map((entry) => nameIn(entry.keyText())).reverse());
@@ -160,7 +188,7 @@ async function stillUnchanged(reader: QueueReader, suspects: readonly Suspect[])
   return current.filter(({ id, version }) => version === versions.get(id));
 }
 
-/** Leaves out the jobs that are not active. */
+/** Reads the statuses of jobs, and returns only those that are still active. */
 async function readSuspects(reader: QueueReader, ids: readonly string[]): Promise<Suspect[]> {
   const { client, keys, callOptions } = reader;
   const stored =

@@ -9,7 +9,7 @@ import { type Job, JobTable, keyOf, parentKeyOf } from './job-table.ts';
 import { childKey, parentOf, putChild, releaseIfReady } from './parents.ts';
 import { Refusal } from './refusals.ts';
 
-/** Without `id`, the job gets the queue's next number. */
+/** A job to add, and its queue. Without `id`, the job gets the queue's next number as its id. */
 export type Addition = Omit<NewJob, 'id'> & { readonly queue: QueueKeys; readonly id: string | undefined };
 
 export function toAddition(
@@ -31,7 +31,10 @@ export function toAddition(
   };
 }
 
-/** The parents that a call has touched, by their keys: those that got only completed children may be ready to run. */
+/**
+ * The parents that got children in this call, by their BullMQ keys. `waits` marks a parent that must keep waiting. Any
+ * other parent got only completed children, so it may be ready to run.
+ */
 type Parents = Map<string, Job | 'waits'>;
 
 export function addJob(addition: Addition): QueueOperation<string> {
@@ -47,7 +50,10 @@ export function addJob(addition: Addition): QueueOperation<string> {
   };
 }
 
-/** Adds jobs to any queues in one commit. A job that is refused gives BullMQ's negative code, as with Redis. */
+/**
+ * Adds jobs to any queues in one commit. As with Redis, the result for a refused job is BullMQ's negative error code in
+ * place of its id.
+ */
 export function addJobs(
   home: QueueKeys,
   additions: readonly Addition[],
@@ -91,15 +97,15 @@ async function prefetch(tx: QueueTransaction, additions: readonly Addition[]): P
     if (relations?.deduplicationId !== undefined) keys.add(queue.deduplication(relations.deduplicationId));
   }
   await Promise.allSettled(Array.from(keys, async (key) => tx.peek(key)));
-  // The estimate of a single add does not cover these further reads.
+  // Only a bulk prefetches the following keys, because the `expectedReads` of a single add do not include them.
   const bulk = additions.length > 1 ? additions : [];
-  // What `deduplicate` reads of the job that has the id already.
+  // Prefetch the job that already has the deduplication id, because `deduplicate` will read it.
   const deduplicating = bulk.map(async ({ queue, relations }) => {
     const id = relations?.deduplicationId;
     const holder = id === undefined ? null : holderIn(await tx.peek(queue.deduplication(id)), tx.now);
     if (holder !== null) await new JobTable(tx, queue).load(holder.jobId, 'peek');
   });
-  // What `adopt` reads of a child that exists already.
+  // If a child job exists already, prefetch the keys that `adopt` will read.
   const adopting = bulk.map(async ({ queue, id, relations }) => {
     const link = relations?.parent;
     if (id === undefined || link === undefined || (await tx.peek(queue.job(id))) === null) return;
@@ -120,7 +126,7 @@ async function add(queue: JobTable, addition: Addition, parents: Parents): Promi
     throw new Refusal('missingParent', { command: 'addJob', job: parentKeyOf({ parent: link }) ?? '' });
   const number = await queue.nextId();
   const job = { ...fields, id: addition.id ?? number };
-  // A missing job needs no check, because the commit checks the counter that any new job advances.
+  // `peek` is enough: if another process adds this job meanwhile, it changes `counters`, which the commit checks.
   if (addition.id !== undefined && (await queue.tx.peek(queue.keys.job(job.id))) !== null) {
     if (link !== undefined) await adopt(queue, job.id, link, parents);
     queue.emit('duplicated', { jobId: job.id });
@@ -134,13 +140,14 @@ async function add(queue: JobTable, addition: Addition, parents: Parents): Promi
   return job.id;
 }
 
-/** Gives an existing job a parent, unless it has another one. */
+/** Gives an existing job a parent. Refuses the call if the job already has a different parent. */
 async function adopt(queue: JobTable, id: string, link: Status['parent'], parents: Parents): Promise<void> {
   const seen = (await queue.load(id, 'peek')) as Job;
   const parent = await parentOf(seen, 'peek');
   if (parent !== null && keyOf(parent) !== parentKeyOf({ parent: link }))
     throw new Refusal('otherParent', { command: 'addJob', job: parentKeyOf({ parent: link }) ?? '' });
-  // A flow that is added again changes nothing, so its commit need not check each of its jobs.
+  // If the parent already has this child, nothing changes. Return before any `get`, so that a repeated flow need not
+  // check each of its jobs.
   const isKnown = parent !== null && (await queue.tx.peek(childKey(parent, kindOf(seen), seen))) !== null;
   if (isKnown && JSON.stringify(link) === JSON.stringify(seen.status.parent)) return;
   await attach(queue.update((await queue.load(id)) as Job, { parent: link }), parents);

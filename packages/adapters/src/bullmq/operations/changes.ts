@@ -1,4 +1,4 @@
-// Changes to jobs that need no claim.
+// Changes to a job for which the caller need not hold the job's lock.
 import type { RetryOptions } from 'bullmq';
 import {
   type FinishedState,
@@ -47,7 +47,10 @@ export function updateProgress(name: JobName, text: string): QueueOperation<void
   });
 }
 
-/** Removes the oldest lines beyond `keep`, as far as they fit into a commit. Returns how many lines the log then has. */
+/**
+ * Removes the oldest lines of a job's log until `keep` are left, but at most `logRemovalsMax`. Returns how many lines
+ * are left.
+ */
 function trimLog(job: Job, log: NonNullable<Status['log']>, keep: number): number {
   const { queue, id } = job;
   const start = Math.min(Math.max(log.start, log.end - keep), log.start + logRemovalsMax);
@@ -56,7 +59,10 @@ function trimLog(job: Job, log: NonNullable<Status['log']>, keep: number): numbe
   return log.end - start;
 }
 
-/** Resolves to the number of lines. That is above `keep` if `shortenLog` must remove more. */
+/**
+ * Appends a line to a job's log, and resolves to the number of lines. If that is still above `keep`, the caller must
+ * run `shortenLog`.
+ */
 export function addLog(name: JobName, line: string, keep: number): QueueOperation<number> {
   checkSize('log line', line);
   return onJob(name, 'addLog', async (job) => {
@@ -66,7 +72,10 @@ export function addLog(name: JobName, line: string, keep: number): QueueOperatio
   });
 }
 
-/** One step of removing all but `keep` lines. Resolves to the number of lines that are left. */
+/**
+ * Removes old lines of a job's log, as many as fit into one commit. Resolves to the number of lines left, which may
+ * still be above `keep`.
+ */
 export function shortenLog({ queue, id }: JobName, keep: number): QueueOperation<number> {
   return {
     run: async (tx) => {
@@ -106,7 +115,7 @@ export function promoteJob({ queue, id }: JobName): QueueOperation<void> {
   };
 }
 
-/** The changes that make a finished job new again. */
+/** Returns the changes that clear a finished job's outcome and times, so that it can be retried. */
 function unfinished({ state }: Status): Partial<Status> {
   const outcome = state === 'failed' ? { failedReason: undefined } : { returnvalue: undefined };
   return { ...outcome, finishedOn: undefined, processedOn: undefined };
@@ -131,8 +140,10 @@ export function retryFinished(
 }
 
 /**
- * One step of `retryJobs` or `promoteJobs`. As with Redis, these calls ignore priorities. `last` is the latest time of a
- * finished job, or the latest position of a delayed one, so that no job is taken again after it has run.
+ * One commit of `retryJobs` or `promoteJobs`. As with Redis, these calls ignore priorities.
+ *
+ * `last` keeps the call from taking a job again that has run meanwhile. For finished jobs it is the latest finish time
+ * to include, and for delayed jobs the latest position.
  */
 export function requeueStep(keys: QueueKeys, position: Sweep, last: number): QueueOperation<Swept> {
   const requeue = async (job: Job): Promise<void> => {
@@ -145,15 +156,15 @@ export function requeueStep(keys: QueueKeys, position: Sweep, last: number): Que
   return { weight: bulkWeight, run: async (tx) => sweep(new JobTable(tx, keys), position, choose, requeue) };
 }
 
-/** Resolves to false if the parent was not waiting for this child. */
+/** Implements `removeChildDependency`. Resolves to false if the parent was not waiting for this child. */
 export function leaveParent(name: JobName, parentKey: string | undefined): QueueOperation<boolean> {
   const command = 'removeChildDependency';
   return onJob(name, command, async (job) => {
-    // The caller's object may still name a parent that the job has left.
+    // `parentKey` comes from the caller's `Job` object, which may still name a parent that the job has left.
     if (parentKey && parentKeyOf(job.status) !== parentKey) return false;
     if ((await parentOf(job)) === null) throw new Refusal('missingParent', { command, job: `${parentKey}` });
     if (!(await detach(job, null))) return false;
-    // A flow can make a job its own parent, which has then just moved.
+    // Load the job again. A flow can make a job its own parent, and `detach` has then changed it.
     job.queue.update(await job.queue.require(job.id, command), { parent: undefined });
     return true;
   });

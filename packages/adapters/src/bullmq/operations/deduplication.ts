@@ -6,10 +6,13 @@ import { fromJson, getJson } from '../store/queue-transaction.ts';
 import { enqueue, moveToDelayed, type NewJob } from './enqueue.ts';
 import type { Job, JobTable } from './job-table.ts';
 
-/** The longest TTL that the client takes. */
+/** The longest TTL that Quorate's client accepts for a key. */
 const ttlMaxSeconds = 2 ** 31 - 1;
 
-/** The job that has a deduplication id, unless its time is over. */
+/**
+ * Parses the key of a deduplication id, which names the job that holds the id. Returns null if the key is missing or
+ * its `ttl` is over.
+ */
 export function holderIn(text: string | null, now: number): Deduplication | null {
   const holder = fromJson<Deduplication>(text);
   return holder !== null && (holder.until ?? Infinity) > now ? holder : null;
@@ -19,7 +22,10 @@ async function holderOf({ tx, keys }: JobTable, id: string): Promise<Deduplicati
   return holderIn(await tx.get(keys.deduplication(id)), tx.now);
 }
 
-/** `until` decides. The TTL, which counts whole seconds, only removes the key afterwards. */
+/**
+ * Returns the TTL for the key of a deduplication id. The exact expiry is `until`. The TTL has whole seconds, and only
+ * removes the key afterwards.
+ */
 export function ttlSecondsOf({ until }: Deduplication, now: number): number | undefined {
   return until && Math.min(Math.ceil((until - now) / 1_000) + 1, ttlMaxSeconds);
 }
@@ -28,7 +34,7 @@ function setHolder({ tx, keys }: JobTable, id: string, holder: Deduplication): v
   tx.put(keys.deduplication(id), JSON.stringify(holder), ttlSecondsOf(holder, tx.now));
 }
 
-/** Gives the id to a job, for the time that the options ask for. */
+/** Makes a job the holder of a deduplication id. The id expires after `ttl`, unless `keepLastIfActive` is set. */
 function assign(
   queue: JobTable,
   { id, ttl = 0, keepLastIfActive }: DeduplicationOptions,
@@ -40,7 +46,10 @@ function assign(
   });
 }
 
-/** Resolves to the id of an earlier job that stands in for the new one, or to null if the new one must be added. */
+/**
+ * Applies a new job's `deduplication` option. Resolves to the id of the earlier job if the new one is a duplicate, or
+ * to null if it must be added.
+ */
 export async function deduplicate(
   queue: JobTable,
   job: NewJob,
@@ -48,7 +57,8 @@ export async function deduplicate(
 ): Promise<string | null> {
   const { tx, keys } = queue;
   const { id, ttl = 0, extend, replace, keepLastIfActive, reschedule } = options;
-  // Only a commit that advances the queue's counters creates this key. Without these options the holder stays as it is.
+  // Without these options, the holder is not changed, so `peek` is enough. Any commit that creates this key also
+  // changes `counters`, which is checked.
   const read = extend || replace || keepLastIfActive || reschedule ? 'get' : 'peek';
   const holder = holderIn(await tx[read](keys.deduplication(id)), tx.now);
   const earlier = holder && (await queue.load(holder.jobId, read));
@@ -80,7 +90,10 @@ export async function deduplicate(
   return holder.jobId;
 }
 
-/** Frees the id of a job that has finished, unless it has a TTL, and adds the job that has waited for this. */
+/**
+ * Frees the deduplication id of a finished job, unless the id has a TTL. Then adds the job that `keepLastIfActive` has
+ * held back, if there is one.
+ */
 export async function releaseAtFinish({ queue, id: jobId, status }: Job): Promise<void> {
   const { tx, keys } = queue;
   const id = status.deduplicationId;
@@ -91,19 +104,22 @@ export async function releaseAtFinish({ queue, id: jobId, status }: Job): Promis
   if (successor === null) return;
   tx.delete(keys.successor(id));
   await queue.nextId();
-  // A job with this id may have been added meanwhile, and it must not be overwritten.
+  // Another job may have been added with the same job id meanwhile, and it must not be overwritten.
   if ((await queue.load(successor.id)) !== null) return queue.emit('duplicated', { jobId: successor.id });
   assign(queue, { ...successor.opts.deduplication, id }, successor.id);
   await enqueue(queue, { ...successor, timestamp: tx.now, relations: { deduplicationId: id } }, true);
 }
 
-/** Frees the id of a job that is removed, even if it has a TTL. */
+/** Frees the deduplication id of a job that is removed, even if the id has a TTL. */
 export async function releaseAtRemoval({ queue, id: jobId, status }: Job): Promise<void> {
   const id = status.deduplicationId;
   if (id !== undefined && (await freeId(queue, id, jobId)) > 0) queue.tx.delete(queue.keys.successor(id));
 }
 
-/** Frees an id, with `jobId` only if that job has it. Resolves to the number of freed ids. */
+/**
+ * Frees a deduplication id. With `jobId`, does so only if that job holds the id. Resolves to 1 if the id was freed, and
+ * otherwise to 0.
+ */
 export async function freeId(queue: JobTable, id: string, jobId?: string): Promise<number> {
   const holder = await holderOf(queue, id);
   if (holder === null || (jobId !== undefined && holder.jobId !== jobId)) return 0;

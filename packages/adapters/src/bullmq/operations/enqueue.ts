@@ -10,8 +10,11 @@ export type NewJob = Content & {
 };
 
 /**
- * Stores a new job in the state that its options ask for. Redis ignores a delay that is text or negative, and sorts a negative
- * priority first. For the job of a scheduler or of `keepLastIfActive`, which `isDerived`, it does the opposite.
+ * Stores a new job in the state that its options ask for.
+ *
+ * As with Redis, a delay that is text or negative is ignored, and a negative priority sorts first. `isDerived` marks a
+ * job that a scheduler or `keepLastIfActive` adds. Redis treats those differently: any delay makes them `delayed`, and
+ * a negative priority is ignored.
  */
 export async function enqueue(queue: JobTable, job: NewJob, isDerived = false): Promise<Job> {
   const { id, relations, waitsForChildren, ...content } = job;
@@ -37,7 +40,7 @@ export function waitingChildrenSlot(time: number): Slot {
   return { state: 'waiting-children', order: digits(time) };
 }
 
-/** Moves a job to the delayed ones, due `delay` after the time `from`. */
+/** Moves a job to the state `delayed`. It is due `delay` milliseconds after the time `from`. */
 export async function moveToDelayed(
   job: Job,
   time: { readonly from: number; readonly delay: number },
@@ -49,7 +52,7 @@ export async function moveToDelayed(
   job.queue.emit('delayed', { jobId: job.id, delay: dueAt });
 }
 
-/** Moves a job to a slot in which it can run. */
+/** Moves a job to a position among the `waiting` or `prioritized` jobs, and releases its lock. */
 export function moveToReady(job: Job, slot: Slot, changes: Partial<Status> = {}): void {
   job.queue.update(job, { ...changes, ...slot, claim: undefined });
   job.queue.emit('waiting', { jobId: job.id, prev: job.status.state });

@@ -5,10 +5,10 @@ import { getJson, type NextRank, type QueueOperation } from '../store/queue-tran
 import { promote } from './enqueue.ts';
 import { type Job, JobTable, toJobJson } from './job-table.ts';
 
-/** How many due jobs one operation promotes. Others follow with the next operations. */
+/** One operation promotes at most this many delayed jobs that are due. Later operations promote the rest. */
 const promotionsMax = 16;
 
-/** The worker that asks for a job. */
+/** The token and the options of a worker that fetches a job. */
 export type Fetcher = {
   readonly token: string;
   readonly name: string | undefined;
@@ -16,15 +16,22 @@ export type Fetcher = {
   readonly limiter: RateLimiterOptions | undefined;
 };
 
-/** BullMQ's answer to a claim: the job and its id, or how long the rate limit lasts, or when the next job is due. */
+/**
+ * The result of a fetch, as BullMQ expects it. Without a job, it can say how long the rate limit lasts, or when the
+ * next delayed job is due.
+ */
 export type Fetched = [job: JobJson | null, id: string | 0, limitedMs: number, dueAt: number];
 
-/** Orders the fetchCount of one millisecond. */
+/** Orders the active jobs that this process fetches within one millisecond. */
 let fetchCount = 0;
 
 /**
- * Resolves to null if it must be repeated, as when more due jobs must be promoted first and `mustDecide` is not set. A starving
- * claim does so too, so that the ends of jobs that wait behind it in the lane can commit.
+ * Fetches the next job, and locks it. Resolves to null if the caller must fetch again:
+ *
+ * - More due jobs must be promoted before the highest priority is known. `mustDecide` takes the best job so far
+ *   instead.
+ * - The batch keeps conflicting. The fetch then gives way, so that the completions behind it in the lane can commit.
+ * - The commit has no room for the job, or the first entry of the index had no job.
  */
 export function fetchJob(
   keys: QueueKeys,
@@ -73,7 +80,8 @@ export async function fetchNext(queue: JobTable, fetcher: Fetcher, mustDecide: b
   if (limitedMs > 0) return [null, 0, limitedMs, 0];
   if (meta.fields['paused'] !== undefined || (await isMaxed(queue, meta))) return [null, 0, 0, 0];
   const [waiting] = await queue.first('waiting', 1);
-  // A due job that is still delayed may have a higher priority. It cannot pass a job without a priority.
+  // A due job that has not been promoted yet may have the highest priority. That does not matter if a job without a
+  // priority waits, because such a job always runs first.
   if (waiting === undefined && dueAt <= tx.now && !mustDecide) return null;
   const entry = waiting ?? (await queue.first('prioritized', 1))[0];
   if (entry === undefined) return [null, 0, 0, dueAt === Infinity ? 0 : dueAt];
@@ -110,7 +118,10 @@ function activate(job: Job, { token, name, lockDuration }: Fetcher): Job {
   });
 }
 
-/** Promotes some of the jobs that are due. Resolves to the due time of the first job that stays delayed, or Infinity. */
+/**
+ * Promotes up to `promotionsMax` delayed jobs that are due. Resolves to the due time of the first job that stays
+ * delayed, or to Infinity.
+ */
 export async function promoteDue(queue: JobTable): Promise<number> {
   const due: string[] = [];
   for (;;) {
@@ -131,7 +142,7 @@ export async function promoteDue(queue: JobTable): Promise<number> {
   }
 }
 
-/** For how many more milliseconds no job may start, if `max` may start in a window. */
+/** Returns for how many more milliseconds the rate limit of `max` jobs in each window keeps jobs from starting. */
 export function limitedFor(window: Limiter | null, max: number, now: number): number {
   return window !== null && window.count >= max ? Math.max(0, window.until - now) : 0;
 }

@@ -1,4 +1,5 @@
-// The ways in which a worker lets go of an active job.
+// The operations with which a worker finishes an active job: it completes, fails, delays or retries the job, or lets it
+// wait again.
 import { noToken } from '../store/given.ts';
 import { digits, type FinishedState, type Limiter, type QueueKeys, type Status } from '../store/layout.ts';
 import { getJson, type QueueOperation, type QueueTransaction } from '../store/queue-transaction.ts';
@@ -11,22 +12,28 @@ import { childKey, detach, hasChildren, parentOf, reportCompletion, reportFailur
 import { Refusal } from './refusals.ts';
 import { prefetchRetention, removeExcess, type Retention } from './retention.ts';
 
-/** A job, and the token with which a worker has fetched it. */
+/** A job, and the token of the lock that a worker holds on it. */
 export type Held = { readonly queue: QueueKeys; readonly id: string; readonly token: string };
 
-/** Returns the worker if this attempt should claim its next job. That can change while the operation waits. */
+/**
+ * Returns the worker's options if this attempt should also fetch the next job, and otherwise null. It is called for
+ * each attempt, because the worker may begin to close meanwhile, or the batch may starve.
+ */
 export type NextFetcher = (tx: QueueTransaction) => Fetcher | null;
 
-/** What an end has done about the worker's next job. An `undecided` claim must be repeated in a commit of its own. */
+/**
+ * The result of fetching the next job in the commit that finishes a job. `not-asked` means that no fetch was tried.
+ * `undecided` means that the fetch must be repeated in a commit of its own.
+ */
 export type NextFetch = Fetched | [] | 'not-asked' | 'undecided';
 
 export type Finish = Held & {
   readonly state: FinishedState;
-  /** The result, or the failure. */
+  /** The job's return value, or the reason and stack trace of its failure. */
   readonly changes: Partial<Status>;
   readonly attemptsMax: number;
   readonly retention: Retention;
-  /** For how many minutes the metrics are kept. 0 counts nothing. */
+  /** For how many minutes the metrics are kept. 0 turns metrics off. */
   readonly metricsMinutes: number;
   readonly next: NextFetcher;
 };
@@ -37,7 +44,10 @@ export type Finished = {
   readonly hasExcess: boolean;
 };
 
-/** Refuses the call unless the job is active under this token. An overdue claim still counts. */
+/**
+ * Refuses the call unless the job is active and locked with this token. An expired lock counts until a check for
+ * stalled jobs removes it.
+ */
 function checkHeld({ id, status }: Job, token: string, command: string): void {
   const subject = { command, job: id, state: 'active' };
   if (token !== noToken && status.claim === undefined) throw new Refusal('missingLock', subject);
@@ -45,7 +55,7 @@ function checkHeld({ id, status }: Job, token: string, command: string): void {
   if (status.state !== 'active') throw new Refusal('wrongState', subject);
 }
 
-/** An operation on a job that a worker holds. */
+/** Makes an operation that loads a worker's job and passes it to `run`. The call is refused if the job is missing. */
 function onHeld<Result>(
   { queue, id }: Held,
   command: string,
@@ -61,7 +71,8 @@ function onHeld<Result>(
 export function finishJob(finish: Finish): QueueOperation<Finished> {
   const { id, state, retention, metricsMinutes } = finish;
   return {
-    // The six writes of a finish and its claim fill a commit sooner than its reads. A lower weight would prefetch for operations that do not fit.
+    // Finishing a job and fetching the next takes six writes, which fill a commit sooner than the reads do. With a
+    // lower weight, a batch would prefetch for operations that do not fit.
     weight: (retention.count ?? 0) > 0 || retention.age !== undefined ? 7 : 5,
     prefetch: async (tx, nextRank) => {
       const queue = new JobTable(tx, finish.queue);
@@ -91,7 +102,10 @@ async function prefetchParent(child: Job): Promise<void> {
   if (parent !== null) await child.queue.tx.get(childKey(parent, 'unprocessed', child));
 }
 
-/** Resolves to true if finished jobs may be beyond the retention that this commit has not removed. */
+/**
+ * Completes or fails a job, and applies `removeOnComplete` or `removeOnFail`. Resolves to true if more old jobs may
+ * have to be removed than this commit has removed.
+ */
 async function moveToFinished(job: Job, { state, token, changes, retention, attemptsMax }: Finish): Promise<boolean> {
   const { queue, id } = job;
   const subject = { command: 'moveToFinished', job: id };
@@ -124,14 +138,15 @@ async function moveToFinished(job: Job, { state, token, changes, retention, atte
 async function isDrained(queue: JobTable, hasFetched: boolean): Promise<boolean> {
   if (hasFetched && (await queue.meta()).fields['paused'] !== undefined) return false;
   const unfinished = ['waiting', 'active', 'prioritized'] as const;
-  // The commit does not check a count, whereas other workers change the first keys all the time.
+  // A starving batch tries counts first, because the commit does not check those. It does check the keys that `first`
+  // reads, and other workers change them all the time.
   for (const state of queue.tx.isStarving ? unfinished : [])
     if ((await queue.tx.count(queue.keys.index(state))) > 0) return false;
   for (const state of unfinished) if ((await queue.first(state, 1)).length > 0) return false;
   return true;
 }
 
-/** Delays an active job. With `countsAttempt`, this is a retry after a backoff. */
+/** Moves an active job to `delayed`. With `countsAttempt`, this is a retry with a backoff. */
 export function delayJob(
   held: Held,
   time: { readonly from: number; readonly delay: number },
@@ -168,7 +183,10 @@ export function retryJob(held: Held, isFirst: boolean, changes: Partial<Status>)
   });
 }
 
-/** Puts an active job back as the next one to run. Resolves to the milliseconds that the rate limit's window has left. */
+/**
+ * Moves an active job back to the front of the queue. Resolves to the milliseconds that are left of the rate limit's
+ * window.
+ */
 export function returnJob(held: Held): QueueOperation<number> {
   return onHeld(held, 'moveJobFromActiveToWait', async (job) => {
     const { queue, status } = job;
@@ -181,7 +199,10 @@ export function returnJob(held: Held): QueueOperation<number> {
   });
 }
 
-/** Lets an active job wait for its children, or for the one with the key `child`. Resolves to false if there is none. */
+/**
+ * Moves an active job to `waiting-children`. Resolves to false, and leaves the job active, if no child is pending. With
+ * `child`, only the child with that key counts.
+ */
 export function awaitChildren(held: Held, child: string | undefined): QueueOperation<boolean> {
   const command = 'moveToWaitingChildren';
   const awaiting = onHeld(held, command, async (job) => {
@@ -197,6 +218,6 @@ export function awaitChildren(held: Held, child: string | undefined): QueueOpera
     queue.emit('waiting-children', { jobId: id, prev: 'active' });
     return true;
   });
-  // A read of the counters would make the commit conflict with every add.
+  // Do not prefetch `counters` as `onHeld` does, because that read would make the commit conflict with every add.
   return { ...awaiting, prefetch: async (tx) => tx.get(held.queue.status(held.id)) };
 }

@@ -20,7 +20,7 @@ import { fromJson, getJson, type QueueTransaction } from '../store/queue-transac
 import { convertStatus, dropNulls } from '../store/records.ts';
 import { Refusal } from './refusals.ts';
 
-/** Where a job is in the index of its state. */
+/** A job's state, and its position in the index of that state. */
 export type Slot = Pick<Status, 'state' | 'order'>;
 
 export type Job = { readonly queue: JobTable; readonly id: string; readonly status: Status };
@@ -34,7 +34,10 @@ export function parentKeyOf({ parent }: Pick<Status, 'parent'>): string | undefi
   return parent && `${parent.queueKey}:${parent.id}`;
 }
 
-/** The jobs of one queue in one transaction. It keeps each job in the index of its state, and in no other. */
+/**
+ * Reads and writes the jobs of one queue within a transaction. Each state has an *index*, a sorted range with one key
+ * for each job. This class keeps every job in the index of its state, and in no other.
+ */
 export class JobTable {
   readonly tx: QueueTransaction;
   readonly keys: QueueKeys;
@@ -44,7 +47,7 @@ export class JobTable {
     this.keys = keys;
   }
 
-  /** The table of a queue that a flow reaches. */
+  /** Returns the table of another queue in the same transaction, such as the queue of a job's parent. */
   async other(name: string): Promise<JobTable> {
     if (name === this.keys.name) return this;
     const keys = new QueueKeys(name);
@@ -67,7 +70,7 @@ export class JobTable {
     return status === undefined ? null : { queue: this, id: textOf(id), status: convertStatus(status) };
   }
 
-  /** Like `load`, but refuses the call if there is no such job. */
+  /** Like `load`, but throws BullMQ's error for a missing job. */
   async require(id: string, command: string): Promise<Job> {
     const job = await this.load(id);
     if (job === null) throw new Refusal('missingJob', { command, job: id });
@@ -78,17 +81,20 @@ export class JobTable {
     return getJson(this.tx, this.keys.job(id));
   }
 
-  /** Reads both keys of a job at once. */
+  /** Reads a job's data and status in parallel, so that later reads of them need no round trip. */
   async prefetch(id: string): Promise<void> {
     await Promise.allSettled([this.tx.get(this.keys.status(id)), this.tx.get(this.keys.job(id))]);
   }
 
-  /** The first entries in the index of a state. */
+  /** Returns the first `limit` keys in the index of a state, starting at the key `from`. */
   first(state: State, limit: number, from?: string): Promise<readonly string[]> {
     return this.tx.first(this.keys.index(state), limit, from);
   }
 
-  /** Loads the job of an index entry. Deletes an entry without a job, which a partial undo or a deletion by hand can leave. */
+  /**
+   * Loads the job that an index key names. If the job is missing or has moved, deletes the key and resolves to null. A
+   * partial undo or a deletion by hand can leave such a key.
+   */
   async loadEntry(entry: string): Promise<Job | null> {
     const job = await this.load(nameIn(entry));
     if (job !== null && this.keys.entry(job.id, job.status) === entry) return job;
@@ -96,19 +102,25 @@ export class JobTable {
     return null;
   }
 
-  /** Every new job advances this counter, also one with an id of its own. So the commit fails if any job is added meanwhile. */
+  /**
+   * Returns the next automatic job id. Every new job advances this counter, even a job with a custom id. So the commit
+   * conflicts if another process adds any job meanwhile.
+   */
   async nextId(): Promise<string> {
     return String(await this.#advance('id'));
   }
 
-  /** A slot among the jobs that can run. */
+  /**
+   * Returns a new position among the `waiting` jobs, or among the `prioritized` ones if there is a priority. `isFirst`
+   * puts a waiting job at the front.
+   */
   async readySlot(priority: number | undefined, isFirst: boolean | undefined): Promise<Slot> {
     const position = await this.#advance('position');
     if (priority) return { state: 'prioritized', order: prioritizedOrder(priority, position) };
     return { state: 'waiting', order: waitingOrder(isFirst ? -position : position) };
   }
 
-  /** A slot before all other jobs of this priority. */
+  /** Returns a position before all other jobs with this priority. */
   async frontSlot(priority: number | undefined): Promise<Slot> {
     if (!priority) return this.readySlot(0, true);
     return { state: 'prioritized', order: prioritizedOrder(priority, 0) };
@@ -129,7 +141,7 @@ export class JobTable {
     return { queue: this, id, status };
   }
 
-  /** Changes a job's status, and moves the job if the changes have a slot. */
+  /** Changes a job's status. If its state or position changes, this also moves its index key. */
   update({ id, status: before }: Job, changes: Partial<Status>): Job {
     const status = { ...before, ...changes };
     if (status.state !== before.state || status.order !== before.order) {
@@ -140,7 +152,7 @@ export class JobTable {
     return { queue: this, id, status };
   }
 
-  /** Deletes a job's own keys. Its parent and its deduplication id stay as they are. */
+  /** Deletes a job with its log and its list of children. Does not update its parent, or free its deduplication id. */
   async delete({ id, status }: Job): Promise<void> {
     const { tx, keys } = this;
     tx.delete(keys.entry(id, status));
@@ -157,12 +169,12 @@ export class JobTable {
   }
 }
 
-/** Whether a worker holds the job, and has renewed its claim in time. */
+/** Whether a worker holds a lock on the job that has not expired. */
 export function isLocked({ claim }: Status, now: number): boolean {
   return claim !== undefined && claim.deadline >= now;
 }
 
-/** A job as BullMQ wants it. */
+/** Converts a stored job to BullMQ's `JobJson`. */
 export function toJobJson(id: string, content: Content, status: Status): JobJson {
   const job: { [Field in keyof JobJson]: JobJson[Field] | undefined } = {
     id,

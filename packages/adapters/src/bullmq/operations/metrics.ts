@@ -3,10 +3,15 @@ import { getJson } from '../store/queue-transaction.ts';
 import type { JobTable } from './job-table.ts';
 
 const minuteMs = 60_000;
-/** Each call adds at most one key, so removing this many keeps up. */
+/**
+ * One call removes the keys of at most this many old minutes. That keeps up, because each call adds at most one key.
+ */
 const removalsMax = 8;
 
-/** Counts a finished job. The first job of a later minute closes the minute before it. */
+/**
+ * Counts a finished job in the queue's metrics. The first job in a new minute also stores the count of the previous
+ * minute.
+ */
 export async function countFinished(
   { tx, keys }: JobTable,
   state: FinishedState,

@@ -3,7 +3,10 @@ import { releaseAtRemoval } from './deduplication.ts';
 import { moveToDelayed, moveToReady } from './enqueue.ts';
 import { type Job, type JobTable, keyOf } from './job-table.ts';
 
-/** What a parent stores about a child. The key alone would not tell the queue from an id that has colons. */
+/**
+ * What a parent stores about a child. It has the queue and the id separately, because BullMQ's key joins them with
+ * colons, which both can contain.
+ */
 export type ChildRecord = { readonly queue: string; readonly id: string; readonly value?: unknown };
 
 export async function parentOf({ queue, status }: Job, read: 'get' | 'peek' = 'get'): Promise<Job | null> {
@@ -20,13 +23,16 @@ export function childKey(parent: Job, kind: ChildKind, child: Pick<Job, 'queue' 
   return parent.queue.keys.child(parent.id, kind, keyOf(child));
 }
 
-/** `value` is the result of a processed child, or the reason of an ignored one. */
+/**
+ * Records a child in its parent. `value` is the return value of a processed child, or the failure reason of an ignored
+ * one.
+ */
 export function putChild(parent: Job, kind: ChildKind, child: Job, value?: unknown): void {
   const record: ChildRecord = { queue: child.queue.keys.name, id: child.id, value };
   parent.queue.tx.put(childKey(parent, kind, child), JSON.stringify(record));
 }
 
-/** Resolves to false if the parent does not have the child among that kind. */
+/** Deletes a parent's record of a child. Resolves to false if the parent has no record of that kind for the child. */
 export async function takeChild(parent: Job, kind: ChildKind, child: Job): Promise<boolean> {
   const { tx } = parent.queue;
   if ((await tx.get(childKey(parent, kind, child))) === null) return false;
@@ -34,7 +40,7 @@ export async function takeChild(parent: Job, kind: ChildKind, child: Job): Promi
   return true;
 }
 
-/** Loads the child that a key of its parent names. Null if the child has been removed. */
+/** Loads the child job that a parent's record at `key` names. Resolves to null if the child has been removed. */
 export async function loadChild(parent: Job, key: string): Promise<Job | null> {
   const text = await parent.queue.tx.get(key);
   if (text === null) return null;
@@ -42,7 +48,10 @@ export async function loadChild(parent: Job, key: string): Promise<Job | null> {
   return (await parent.queue.other(queue)).load(id);
 }
 
-/** Lets a parent run, after its delay if it has one. */
+/**
+ * Moves a parent out of `waiting-children`: to `delayed` if it has a delay, and otherwise to the jobs that are ready to
+ * run.
+ */
 async function release(parent: Job): Promise<void> {
   const { queue, status } = parent;
   const { delay = 0, priority } = status;
@@ -66,7 +75,10 @@ export async function reportCompletion(child: Job, result: unknown): Promise<voi
   await releaseIfReady(parent);
 }
 
-/** Applies the child's option for its failure. Without such an option, the parent goes on waiting. */
+/**
+ * Tells the parent that a child has failed, as the child's option such as `failParentOnFailure` asks. Without such an
+ * option, the parent keeps waiting.
+ */
 export async function reportFailure(child: Job, reason: string): Promise<void> {
   const {
     fpof: failsParent,
@@ -104,8 +116,10 @@ export async function reportRetry(child: Job): Promise<void> {
 }
 
 /**
- * Stops the parent's wait for a child. Resolves to false if it was not waiting for it. If that was its last child, the
- * parent can run, but a purge of the parent's own queue removes the parent too.
+ * Removes a child from those that its parent waits for. Resolves to false if the parent was not waiting for it.
+ *
+ * After its last child, the parent becomes ready to run. But if `purged`, the queue that is being drained or cleaned,
+ * is the parent's own queue, the parent is removed too.
  */
 export async function detach(child: Job, purged: JobTable | null): Promise<boolean> {
   const parent = await parentOf(child);

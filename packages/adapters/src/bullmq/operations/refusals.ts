@@ -1,4 +1,7 @@
-/** BullMQ's `ErrorCode`, which programs compare with `error.code`. The adapter loads no code of BullMQ. */
+/**
+ * The values of BullMQ's `ErrorCode`, which programs compare with `error.code`. They are copied, because the adapter
+ * imports only types from BullMQ.
+ */
 const codes = {
   missingJob: -1,
   missingLock: -2,
@@ -13,10 +16,13 @@ const codes = {
   scheduledSlotsTaken: -11,
 } as const;
 
-/** `command` is the name that Redis' backend gives the call. `job` is an id, or the key of a parent. */
+/**
+ * The parts of an error message. `command` is the name that BullMQ's Redis backend gives the call. `job` is a job id,
+ * or the key of a parent.
+ */
 export type Subject = { readonly command: string; readonly job?: string; readonly state?: string };
 
-/** An error with the code and the message that Redis' backend has for this cause, because programs match them. */
+/** An error with the same code and message as BullMQ's Redis backend gives, because programs match on them. */
 export class Refusal extends Error {
   readonly code: number;
 

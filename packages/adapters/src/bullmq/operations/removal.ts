@@ -1,4 +1,5 @@
-// Removals. Those without a bound go in steps, each of which leaves a valid queue.
+// The operations that remove jobs. A removal of many jobs takes several commits, called steps, and each leaves the
+// queue consistent.
 import { childKinds, nameIn, numberIn, type QueueKeys, type State, states } from '../store/layout.ts';
 import { bulkWeight, type QueueOperation } from '../store/queue-transaction.ts';
 import { releaseAtRemoval } from './deduplication.ts';
@@ -7,21 +8,26 @@ import { detach, loadChild, purge } from './parents.ts';
 import { Refusal } from './refusals.ts';
 import { isLatestScheduled } from './schedulers.ts';
 
-/** The most jobs that one step looks at. */
+/** The most jobs that one step examines. */
 const stepJobs = 30;
-/** The children of one parent that are loaded at once. Each takes three reads. */
+/** `removeTree` loads this many children of a parent at once. Each child takes three reads. */
 const treeJobs = 8;
 
-/** Where a sweep is. It visits the entries from the key `from` on, and ends after `left` of them. */
+/**
+ * The progress of a *sweep*, which goes through the jobs of one state in several commits, as `clean` does. It continues
+ * at the index key `from`, and visits at most `left` more jobs.
+ */
 export type Sweep = { readonly state: State; readonly from?: string | undefined; readonly left: number };
 
-/** `next` is null if the sweep is over. */
+/** The result of one step: the ids of the changed jobs, and where to continue. `next` is null if the sweep is over. */
 export type Swept = { readonly ids: readonly string[]; readonly next: Sweep | null };
 
-/** Resolves to whether to change a job, or to `end` if no later job is wanted either. */
+/** Decides whether a sweep changes a job. `end` skips this job and all later ones. */
 type Choice = (job: Job, entry: string) => Promise<boolean | 'end'> | boolean | 'end';
 
-/** One step of a change to the jobs of a state, in the order of its index. */
+/**
+ * Runs one step of a sweep: applies `change` to the next jobs that `choose` accepts, as many as fit into the commit.
+ */
 export async function sweep(
   queue: JobTable,
   { state, from, left }: Sweep,
@@ -53,7 +59,10 @@ export function drainStep(keys: QueueKeys, position: Sweep): QueueOperation<Swep
   );
 }
 
-/** Removes jobs that are not newer than `time`. `before` have been removed by earlier steps. */
+/**
+ * One step of `clean`, which removes the jobs that are not newer than `time`. `before` is the number of jobs that
+ * earlier steps have removed.
+ */
 export function cleanStep(
   keys: QueueKeys,
   position: Sweep,
@@ -75,7 +84,10 @@ export function cleanStep(
   });
 }
 
-/** Resolves to true while more is left. As with Redis, a parent stays if it waits for children in another queue. */
+/**
+ * One step of `obliterate`. Resolves to true if another step is needed. As with Redis, a parent stays if it waits for
+ * children in another queue.
+ */
 export function obliterateStep(keys: QueueKeys, force: boolean): QueueOperation<boolean> {
   return cleanup(keys, async (queue) => {
     const { tx } = queue;
@@ -96,7 +108,7 @@ export function obliterateStep(keys: QueueKeys, force: boolean): QueueOperation<
     }
     const prefixes = [keys.scheduler(), keys.schedule(), keys.metrics(), keys.events];
     const hasParents = (await queue.first('waiting-children', 1)).length > 0;
-    // A parent that stays keeps its id, so the counter must not start again.
+    // If a parent stays, keep the deduplication ids and `counters`. Otherwise a new job could get that parent's id.
     if (!hasParents) prefixes.push(keys.deduplication(), keys.successor());
     for (const prefix of prefixes) await tx.deleteAll(prefix);
     for (const key of [keys.meta, keys.limiter, ...(hasParents ? [] : [keys.counters])]) tx.delete(key);
@@ -104,10 +116,10 @@ export function obliterateStep(keys: QueueKeys, force: boolean): QueueOperation<
   });
 }
 
-/** Removes a job and reports that, without its children. */
+/** Removes one job, but not its children, and emits `removed`. */
 async function removeOne(child: Job): Promise<void> {
   await detach(child, null);
-  // A flow can make a job its own parent, which has then just moved.
+  // Load the job again. A flow can make a job its own parent, and `detach` has then changed it.
   const job = (await child.queue.load(child.id)) ?? child;
   await releaseAtRemoval(job);
   await job.queue.delete(job);
@@ -117,7 +129,9 @@ async function removeOne(child: Job): Promise<void> {
   });
 }
 
-/** Removes a job, or the next part of its tree. Resolves to `more` until the job itself is gone. */
+/**
+ * Removes a job, or as many of its descendants as fit into one commit. Resolves to `more` if another step is needed.
+ */
 export function removeStep(
   keys: QueueKeys,
   id: string,
@@ -137,8 +151,9 @@ export function removeStep(
 }
 
 /**
- * Removes children before their parents, and resolves to false if the step is full. A parent goes in the same commit as
- * the last child that it waits for, so it never becomes ready to run without its children.
+ * Removes a job and its descendants, children first. Resolves to false if the commit is full before that is done. A
+ * parent is removed in the same commit as the last child that it waits for, so it never becomes ready to run without
+ * its children.
  */
 async function removeTree(root: Job, ancestors: Set<string>): Promise<boolean> {
   const { queue, id } = root;
@@ -155,13 +170,16 @@ async function removeTree(root: Job, ancestors: Set<string>): Promise<boolean> {
       }
     }
   }
-  // The removal of its last child may have moved the job.
+  // Load the job again, because the removal of its last child may have changed its state.
   const job = await queue.load(id);
   if (job !== null) await removeOne(job);
   return true;
 }
 
-/** Removes an unprocessed child whose own such children are gone, unless it is locked or has failed. */
+/**
+ * Removes one child for `removeUnprocessedChildren`, unless it is locked or has failed. The caller has already removed
+ * that child's own unprocessed children.
+ */
 export function removeUnprocessed(keys: QueueKeys, id: string): QueueOperation<void> {
   const removing = cleanup(keys, async (queue) => {
     const job = await queue.load(id);

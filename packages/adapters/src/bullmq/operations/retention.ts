@@ -6,7 +6,9 @@ import { detach } from './parents.ts';
 
 export type { Retention };
 
-/** The most jobs that one operation removes, which leaves room in the commit for finishing a job and fetching one. */
+/**
+ * One operation removes at most this many old jobs. That leaves room in the commit to finish a job and fetch the next.
+ */
 const removalsMax = 20;
 
 export async function prefetchRetention(
@@ -19,13 +21,17 @@ export async function prefetchRetention(
   if (count === 0 || (count < 0 && age === undefined) || queue.tx.isStarving) return;
   const stored = count > 0 ? await queue.tx.count(queue.keys.index(state)) : 0;
   const excess = count > 0 ? stored + rank + 1 - count : 0;
-  // Do not read more of the index than `removeExcess` will, or this commit conflicts with other workers' for nothing.
+  // Read no more of the index than `removeExcess` will, because each extra key can cause a needless conflict with other
+  // workers.
   const wanted = excess > 0 ? Math.min(excess, rank + 1) : 1;
   const entry = excess > 0 || age !== undefined ? (await queue.first(state, wanted))[wanted - 1] : undefined;
   if (entry !== undefined && excess > 0) await queue.load(nameIn(entry));
 }
 
-/** Removes some of the oldest jobs that are beyond the retention. Resolves to true if more may be left. */
+/**
+ * Removes some of the oldest finished jobs that `removeOnComplete` or `removeOnFail` no longer keeps. Resolves to true
+ * if more may be left.
+ */
 export async function removeExcess(
   queue: JobTable,
   state: FinishedState,
@@ -54,7 +60,7 @@ export async function removeExcess(
   return entries.length === removalsMax;
 }
 
-/** One more step of `removeExcess`. */
+/** Runs `removeExcess` as an operation of its own, for the old jobs that a worker's commit has left. */
 export function applyRetention(
   keys: QueueKeys,
   state: FinishedState,

@@ -9,9 +9,15 @@ import { type Job, JobTable } from './job-table.ts';
 import { purge } from './parents.ts';
 import { Refusal } from './refusals.ts';
 
-/** How many later slots an interval tries if its job id is taken, as with Redis. */
+/**
+ * If a job with the next id of an `every` scheduler exists already, up to this many later times are tried, as with
+ * Redis.
+ */
 const slotsMax = 32;
-/** In the year 2286. Release 0.9.0 appends an offset that is text to the time, which gives a later one. */
+/**
+ * A due time after this one, in the year 2286, comes from a bug in release 0.9.0: it concatenated the time with an
+ * `offset` that was text.
+ */
 const plausibleMaxMs = 1e13;
 
 /** BullMQ's options for a scheduler's job. */
@@ -19,7 +25,10 @@ export type ScheduledOptions = JobsOptions & { readonly repeat?: { every?: numbe
 
 export type Upsert = {
   readonly id: string;
-  /** BullMQ computes the next time for a pattern, but not for an interval. */
+  /**
+   * The next due time of a scheduler with a cron `pattern`, as BullMQ has computed it. For `every`, the backend
+   * computes the time.
+   */
   readonly nextOfPattern: number;
   readonly rules: RepeatableOptions;
   readonly template: Pick<Scheduler, 'data' | 'opts'>;
@@ -29,7 +38,8 @@ export type Upsert = {
 type Iteration = Pick<Upsert, 'id' | 'nextOfPattern' | 'jobOptions'>;
 
 export function iterationOf(id: string, nextOfPattern: number, options: JobsOptions): Iteration {
-  // BullMQ's own `delay` is NaN for an interval. It is replaced anyway, and must cause no warning.
+  // For a scheduler with `every`, BullMQ passes a `delay` of NaN. The delay is replaced later, so set it to 0 to avoid
+  // the warning about NaN.
   return { id: textOf(id), nextOfPattern, jobOptions: copyOf({ ...options, delay: 0 }) };
 }
 
@@ -38,7 +48,10 @@ export async function schedulerOf({ tx, keys }: JobTable, id: string | undefined
   return stored && convertScheduler(stored);
 }
 
-/** Whether this is the latest job of a scheduler, which would stop without it. */
+/**
+ * Whether a job is the latest of its scheduler. Such a job must not be removed, because the scheduler adds its next job
+ * only when this one starts.
+ */
 export async function isLatestScheduled({ queue, id, status }: Job): Promise<boolean> {
   const scheduler = await schedulerOf(queue, status.schedulerId);
   return scheduler !== null && id === scheduledJobId(status.schedulerId as string, scheduler.next);
@@ -54,7 +67,7 @@ function isPlausible(dueAt: number, every: number): boolean {
   return dueAt - every < plausibleMaxMs;
 }
 
-/** The due time of an interval's next job. Times that have been missed are skipped. */
+/** Returns the next due time of a scheduler with `every`. Times that have already passed are skipped. */
 function nextOfInterval(previous: number, now: number, every: number, offset: number): number {
   const isInTime = previous + every >= now && isPlausible(previous, every);
   return Math.floor(isInTime ? previous + every : nextAligned(now, every, offset));
@@ -65,7 +78,10 @@ function firstOfInterval(now: number, every: number, offset: number, startDate: 
   return offset > 0 ? Math.floor(nextAligned(now, every, offset)) : now;
 }
 
-/** As with Redis, a waiting job stays while its queue is paused. */
+/**
+ * Whether an upsert may replace a scheduler's pending job. As with Redis, a waiting job is not replaced while its queue
+ * is paused.
+ */
 async function isReplaceable({ queue, status: { state } }: Job): Promise<boolean> {
   if (state === 'waiting') return (await queue.meta()).fields['paused'] === undefined;
   return state === 'delayed' || state === 'prioritized';
@@ -93,7 +109,8 @@ export function upsertScheduler(keys: QueueKeys, upsert: Upsert): QueueOperation
         else next = isReplaced ? before.next : nextOfInterval(before.next, tx.now, every, offset);
         offset = Math.floor(offset || next - Math.floor(next / every) * every);
       }
-      // If the scheduler's earlier job was promoted, its id is that of the next job again. With Redis, the new job wins.
+      // If an earlier job of this scheduler was promoted, it can have the id that the next job needs. As with Redis,
+      // the new job replaces it.
       const taken = isReplaced && !every ? await queue.load(scheduledJobId(id, next)) : null;
       if (taken !== null) await purge(taken);
       for (let slots = 0; (await queue.content(scheduledJobId(id, next))) !== null; slots += 1) {
@@ -109,7 +126,10 @@ export function upsertScheduler(keys: QueueKeys, upsert: Upsert): QueueOperation
   };
 }
 
-/** Adds the job after `producerId`, unless that is not the latest. Resolves to the new job's id, or to null. */
+/**
+ * Adds a scheduler's next job when the job `producerId` starts. Resolves to the new job's id, or to null if
+ * `producerId` is not the scheduler's latest job or the next job exists already.
+ */
 export function advanceScheduler(
   keys: QueueKeys,
   { id, nextOfPattern, jobOptions }: Iteration,

@@ -1,11 +1,14 @@
-// Changes to a queue as a whole.
+// Operations on a queue as a whole, such as pausing it or setting its rate limit.
 import { isDeepStrictEqual } from 'node:util';
 import type { Limiter, Meta, QueueEvent, QueueKeys } from '../store/layout.ts';
 import { getJson, type QueueOperation } from '../store/queue-transaction.ts';
 import { freeId } from './deduplication.ts';
 import { JobTable } from './job-table.ts';
 
-/** A null value removes a field. Resolves to the number of fields that were added or removed. */
+/**
+ * Sets fields in the queue's `meta`. A value of null removes a field. Resolves to the number of fields that were added
+ * or removed.
+ */
 async function setFields(
   queue: JobTable,
   changes: Readonly<Record<string, string | number | null>>,
@@ -15,7 +18,8 @@ async function setFields(
   const fields = Object.fromEntries(
     entries.flatMap(([name, value]) => (value === null ? [] : [[name, `${value}`]])),
   );
-  // Each new Queue sets the same fields again, and a write would make the commits of all other processes conflict.
+  // Write only if a field has changed. Every `new Queue` sets the same fields again, and a write to `meta` makes all
+  // other processes' commits conflict.
   if (!isDeepStrictEqual(fields, meta.fields))
     queue.tx.put(queue.keys.meta, JSON.stringify({ ...meta, fields } satisfies Meta));
   return Math.abs(Object.keys(fields).length - Object.keys(meta.fields).length);
@@ -38,7 +42,7 @@ export function setPaused(keys: QueueKeys, isPaused: boolean): QueueOperation<vo
   };
 }
 
-/** Lets no job of a rate-limited worker start for this time. */
+/** Implements `queue.rateLimit`: workers with a limiter start no job for `ms` milliseconds. */
 export function setRateLimit(keys: QueueKeys, ms: number): QueueOperation<void> {
   const count = Number.MAX_SAFE_INTEGER;
   return {
@@ -46,7 +50,7 @@ export function setRateLimit(keys: QueueKeys, ms: number): QueueOperation<void> 
   };
 }
 
-/** Resolves to 1 if a window was open, and otherwise to 0. */
+/** Resets the rate limit. Resolves to 1 if a window of the limit was still running, and otherwise to 0. */
 export function removeRateLimit(keys: QueueKeys): QueueOperation<number> {
   return {
     run: async (tx) => {

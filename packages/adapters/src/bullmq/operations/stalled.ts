@@ -4,15 +4,24 @@ import { moveToReady } from './enqueue.ts';
 import { JobTable } from './job-table.ts';
 import { schedulerOf } from './schedulers.ts';
 
-/** An active job at the first look. `version` is its status as it was stored then. */
+/**
+ * An active job that may have stalled. `version` is the text of its status when the check first read it, and `deadline`
+ * is when its lock expires.
+ */
 export type Suspect = { readonly id: string; readonly version: string; readonly deadline: number };
 
-/** A write that changes nothing. It shows that the store would also take the renewal of a claim. */
+/**
+ * Rewrites `meta` without changing it. If that succeeds, the store accepts writes, so living workers can renew their
+ * locks.
+ */
 export function proveWritable(keys: QueueKeys): QueueOperation<void> {
   return { run: async (tx) => tx.put(keys.meta, JSON.stringify(await new JobTable(tx, keys).meta())) };
 }
 
-/** Takes a job from its worker, unless that has written to it since. Resolves to false in that case. */
+/**
+ * Moves a stalled job back to `waiting`. Resolves to false, and does nothing, if the job's status has changed since the
+ * check read it.
+ */
 export function takeStalled(
   keys: QueueKeys,
   { id, version }: Suspect,
@@ -25,7 +34,8 @@ export function takeStalled(
       const job = (await tx.get(keys.status(id))) === version ? await queue.load(id) : null;
       if (job === null) return false;
       const stalledCounter = (job.status.stalledCounter ?? 0) + 1;
-      // A scheduler adds its next job when this one starts, so this one must run.
+      // A scheduler's job never fails for stalling too often. It must start, because only then does the scheduler add
+      // its next job.
       const isOver =
         stalledCounter > stallsMax && (await schedulerOf(queue, job.status.schedulerId)) === null;
       const failure = isOver && { deferredFailure: 'job stalled more than allowable limit' };

@@ -6,11 +6,16 @@ import type { Cached, Head, ReadCache } from './read-cache.ts';
 import { ReadChecks } from './read-checks.ts';
 import type { Snapshot } from './snapshots.ts';
 
-/** A head, the cached first keys of an index, is read again when it has fewer keys than a batch may take. */
+/**
+ * The *head* of an index is the cached list of its first keys. The head is read again when it has too few keys for a
+ * full batch.
+ */
 const headKeysMin = 64;
 const headKeysMax = 192;
 
-/** Ends an attempt that needs more keys of a range than its head has. */
+/**
+ * Thrown if an operation needs more keys of an index than the cache has. The batch then runs again without the cache.
+ */
 export class BeyondHead extends Error {}
 
 export type CachedSource = {
@@ -20,7 +25,10 @@ export type CachedSource = {
   readonly callOptions: CallOptions;
 };
 
-/** Reads from a lane's cache, and reads uncached keys at the latest revision. Together they are a snapshot only if `checks` hold. */
+/**
+ * Reads from a lane's cache, and reads uncached keys at the latest revision. The values can therefore be stale or
+ * inconsistent, so the commit must include the comparisons of `checks`.
+ */
 export class CachedSnapshot implements Snapshot {
   revision = 0;
   readonly checks = new ReadChecks();

@@ -8,20 +8,25 @@ import {
   transactionOperationsMax,
 } from '@quorate/client';
 
-/** The lengths of a list of operations and of all lists that enclose it must add up to 128 at most. So short lists allow deep nesting. */
+/**
+ * The most operations in one list of a nested transaction. The store allows 128 for a list and all its enclosing lists
+ * together, so short lists allow deep nesting.
+ */
 const listMax = 16;
 
-/** Groups operations into nested transactions until one list takes them. */
+/** Wraps operations in nested transactions, until the outermost list has at most `listMax` entries. */
 export function nested(operations: readonly Operation[]): readonly Operation[] {
   if (operations.length <= listMax) return operations;
   return nested(groupsOf(operations).map((success) => operation.transaction({ success })));
 }
 
 /**
- * Commits any number of writes if any number of conditions hold. Resolves to the revision, or to null if a condition fails.
+ * Commits any number of writes if all conditions hold. Resolves to the commit's revision, or to null if a condition
+ * fails.
  *
- * One list takes only 128 conditions. So more go into nested transactions that read `key` at a future revision if they
- * fail. The store then refuses the whole commit.
+ * A transaction takes only 128 conditions, so more are spread over nested transactions. A failed nested transaction
+ * would not stop the other writes. Therefore its failure branch reads `key` at a future revision, and that error makes
+ * the store refuse the whole commit.
  */
 export async function commitIf(
   client: QuorateClient,

@@ -21,15 +21,20 @@ import { askForTurn, transactInTurn } from './turns.ts';
 
 const largeAttemptsMax = 100;
 
-/** A commit that was sent, and the outcomes of the batch's first operations if it takes effect. */
+/**
+ * One attempt to commit a batch. `outcomes` has the results of the operations that fit, which are valid only if the
+ * commit takes effect.
+ */
 export type Attempt = {
   readonly outcomes: readonly PromiseSettledResult<unknown>[];
   readonly draft: Draft;
-  /** A revision before the commit. */
+  /**
+   * A revision of the store from before the commit. After an unknown outcome, the search for the commit starts there.
+   */
   readonly revision: number;
 };
 
-/** What a lane has learned from its commits. It makes the next ones faster, and changes no result. */
+/** What a lane keeps from one commit to the next. It only makes commits faster, and never changes their results. */
 export type LaneMemory = {
   readonly bounds: RangeBounds;
   readonly cache: ReadCache;
@@ -44,11 +49,14 @@ export type Batch = LaneMemory & {
   readonly starvation: Starvation;
   readonly needsReceipt: boolean;
   readonly onlyDeletes: boolean;
-  /** Called before each commit is sent. If a commit's outcome is unknown, the caller needs that attempt's receipt. */
+  /**
+   * Called before each commit is sent. If the commit's outcome is unknown, the caller needs the attempt to find out
+   * whether it took effect.
+   */
   onAttempt(attempt: Attempt): void;
 };
 
-/** Ends a run of `transact` whose reads cannot be checked. Only the first `fitting` operations fit. */
+/** Thrown if a batch reads or writes more keys than `transact` allows. Only its first `fitting` operations fit. */
 class Overflow extends Error {
   readonly fitting: number;
 
@@ -58,7 +66,9 @@ class Overflow extends Error {
   }
 }
 
-/** Commits as many of the operations as fit, and at least one. Rejects with the client's error. */
+/**
+ * Commits as many of the batch's operations as fit into one commit, and at least one. Rejects with the client's error.
+ */
 export async function commitBatch(batch: Batch): Promise<Attempt> {
   try {
     return (batch.contention.mayUseCache ? await tryCached(batch) : null) ?? (await commitInTurn(batch));
@@ -68,15 +78,18 @@ export async function commitBatch(batch: Batch): Promise<Attempt> {
   }
 }
 
-/** Drops the cache, because an attempt that did not commit at once may have read stale values. */
+/**
+ * Drops the lane's cache, whose values may be stale after an attempt that has conflicted, failed or written nothing.
+ */
 function dropCache({ cache, contention }: LaneMemory, result: 'conflict' | 'unchecked'): void {
   cache.clear();
   contention.note(result);
 }
 
 /**
- * Runs the batch on the lane's cache, and commits it in one round trip. Resolves to null after a conflict, and also if the batch
- * writes nothing: only a commit checks the cached reads, so without one the results could be stale.
+ * Runs the batch on the lane's cache, and commits it in one round trip. Resolves to null if the batch must run again
+ * without the cache. That is so after a conflict, and also if the batch writes nothing, because only a commit would
+ * check the cached reads.
  */
 async function tryCached(batch: Batch): Promise<Attempt | null> {
   const { client, queue, callOptions } = batch;
@@ -112,7 +125,8 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
       async (tx) => {
         runs += 1;
         if (runs > 1) batch.starvation.noteConflict();
-        // A transaction gets a turn only by a conflict, and one operation is enough for that.
+        // A transaction gets its turn only after it has conflicted. If a conflict is likely, run only one operation in
+        // the first attempt, because the work for the others would be wasted.
         const isProbe = runs === 1 && batch.contention.expectsConflict;
         const part = isProbe ? { ...batch, operations: batch.operations.slice(0, 1) } : batch;
         const attempt = await runOperations(
@@ -143,7 +157,10 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
   }
 }
 
-/** An operation with so many reads outweighs any batch, so it is the only one in its batch. */
+/**
+ * Whether the first operation reads more keys than `transact` can check. The lane puts such an operation into a batch
+ * of its own.
+ */
 function needsLargeCommit({ operations }: Batch): boolean {
   return (operations[0]?.expectedReads ?? 0) > transactionOperationsMax;
 }
@@ -152,18 +169,20 @@ async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean)
   const { client, queue, callOptions, onlyDeletes } = batch;
   const { count: operationCount, isStarving } = batch.starvation.beginAttempt(batch.operations.length);
   const operations = batch.operations.slice(0, operationCount);
-  // The count must not be older than the keys that it is used with, or a retention would remove too many jobs.
+  // Count an index only after the snapshot is fixed. A count that is older than the snapshot could make
+  // `removeOnComplete` remove too many jobs.
   const count = async (prefix: string): Promise<number> => {
     await (snapshot.pin?.(prefix) ?? meta);
     return client.count({ prefix }, callOptions);
   };
   const receiptIn = batch.needsReceipt ? queue : null;
   const draft = new Draft({ snapshot, count, receiptIn, onlyDeletes, isStarving });
-  // Every commit checks `meta`, so a write to that key fences a commit whose outcome is unknown.
+  // Every commit checks `meta`. So by rewriting that key, a worker can stop a commit with an unknown outcome from
+  // taking effect later.
   const meta = draft.get(queue.meta);
   const ranks = new Map<string, number>();
   const nextRank = (name: string): number => ranks.set(name, (ranks.get(name) ?? -1) + 1).get(name) as number;
-  // If a prefetch fails, either the draft has noted the error, or `run` meets it again.
+  // Ignore failed prefetches here. Either `draft.failure` has the error, or the operation's `run` meets it again.
   await Promise.allSettled([meta, ...operations.map(async (each) => each.prefetch?.(draft, nextRank))]);
   parseMeta(queue, await meta);
   const outcomes: PromiseSettledResult<unknown>[] = [];
@@ -188,10 +207,11 @@ async function runOperations(batch: Batch, snapshot: Snapshot, isLarge: boolean)
 }
 
 /**
- * Commits one operation that is beyond the limits of `transact`, with nested transactions.
+ * Commits one operation that is beyond the limits of `transact`, such as a large flow, with nested transactions.
  *
- * A large commit takes no turns itself, so busy processes could make it fail for ever. Therefore it is sent from inside
- * `transact`. After a conflict, that outer transaction waits for a turn, and its next run sends the large commit again.
+ * Such a *large commit* cannot wait for a turn itself, so busy processes could make it conflict for ever. Therefore it
+ * is sent from inside a `transact`. After a conflict, that outer transaction waits for its turn, and then sends the
+ * large commit again.
  */
 async function commitLarge(batch: Batch): Promise<Attempt> {
   const { queue } = batch;
@@ -201,7 +221,8 @@ async function commitLarge(batch: Batch): Promise<Attempt> {
     const committed = await transactInTurn(
       batch,
       async (tx) => {
-        // This read pins the outer transaction's snapshot, which must be older than the large commit's.
+        // This read fixes the outer transaction's snapshot. `askForTurn` needs that snapshot to be older than the large
+        // commit's.
         await tx.get(queue.meta);
         const { attempt, isCommitted } = await tryLarge(batch);
         if (isCommitted) return attempt;
@@ -218,7 +239,9 @@ async function commitLarge(batch: Batch): Promise<Attempt> {
   throw new QuorateError('conflict', `others changed the queue ${queue.name} during every attempt`);
 }
 
-/** `attempt` is null if a compaction has removed the snapshot. */
+/**
+ * Makes one attempt at a large commit. `attempt` is null if the store has compacted the revision that was being read.
+ */
 async function tryLarge(batch: Batch): Promise<{ attempt: Attempt | null; isCommitted: boolean }> {
   const { client, queue, callOptions } = batch;
   const { revision } = await client.rangePage({ key: queue.meta }, { countOnly: true, ...callOptions });

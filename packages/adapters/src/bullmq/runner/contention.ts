@@ -1,9 +1,19 @@
-/** The cache is used after so many commits in a row that have met no other writer. */
+/** A lane uses its cache only after this many commits in a row have met no other writer. */
 const uncontendedCommitsMin = 8;
-/** Commits from the cache take no turns. So after this many of them, one commit uses `transact`, which lets a waiting writer go first. */
+/**
+ * Commits from the cache do not take turns with other processes. So after this many of them, one commit uses
+ * `transact`, which lets a waiting process go first.
+ */
 const cachedCommitsMax = 16;
 
-/** How an attempt to commit has ended. `calm` is a `transact` without a conflict. `unchecked` is any result that says nothing about other writers. */
+/**
+ * The result of an attempt to commit:
+ *
+ * - `cached`: a commit from the cache has succeeded.
+ * - `uncontended`: `transact` has succeeded at its first attempt.
+ * - `conflict`: `transact` has needed several attempts.
+ * - `unchecked`: any other result, such as an error, a failed commit from the cache, or a batch without writes.
+ */
 export type CommitResult = 'cached' | 'uncontended' | 'conflict' | 'unchecked';
 
 /** Predicts from a lane's last commits whether the next one will meet another writer. */

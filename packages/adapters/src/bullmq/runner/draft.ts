@@ -6,23 +6,31 @@ import type { QueueTransaction } from '../store/queue-transaction.ts';
 import { isBefore, spanOf } from './key-span.ts';
 import type { Snapshot } from './snapshots.ts';
 
-/** A sweep or a retention takes another job only while the commit is below this size, so that this job still fits. */
+/**
+ * Bulk operations, such as `clean`, take another job only while the commit has at most this many reads and writes, so
+ * that the job still fits.
+ */
 const stepMax = 96;
-/** An operation that has written less can still rewrite two statuses of the largest size. */
+/**
+ * An operation that has written fewer bytes than this still has room to rewrite two job statuses of the largest size.
+ */
 const smallOperationBytes = 256 * 1024;
-/** What a write adds to a request besides its key and value. */
+/** The bytes that each write adds to a request, besides its key and value. */
 const writeOverheadBytes = 24;
-/** Up to this many keys are deleted one by one. More need a large commit, which can delete a range. */
+/**
+ * `deleteAll` deletes up to this many keys one by one. For more keys it deletes the range, which only a large commit
+ * can do.
+ */
 const listedDeletionsMax = 16;
 
-/** A null `value` is a deletion. */
+/** One write of a commit. A `value` of null deletes the key. */
 export type Write = {
   readonly key: string;
   readonly value: string | null;
   readonly ttlSeconds?: number | undefined;
 };
 
-/** The stored keys of a range, as far as they have been read. */
+/** The progress of reading a range: `keys` have been read from the store, and `rest` yields the following keys. */
 type Cursor = {
   readonly keys: string[];
   readonly rest: AsyncIterator<string, void>;
@@ -34,27 +42,33 @@ export type DraftOptions = {
   readonly snapshot: Snapshot;
   /** Counts the stored keys with a prefix. */
   readonly count: (prefix: string) => Promise<number>;
-  /** The queue that gets a key for events even if there are none, so that the commit can be found. */
+  /**
+   * This queue gets a key for events even if the commit has no event. That key is the commit's *receipt*: after an
+   * unknown outcome, it shows whether the commit took effect.
+   */
   readonly receiptIn: QueueKeys | null;
-  /** The store is full, so the commit must have no put. */
+  /** True if the store is full. It then refuses any commit with a put, so the commit may only delete. */
   readonly onlyDeletes: boolean;
   readonly isStarving: boolean;
 };
 
-/** The writes of one attempt to commit a batch. Those of the latest operation can be rolled back, so that an operation fails alone. */
+/**
+ * Collects the writes of one attempt to commit a batch. The latest operation's writes can be rolled back, so that an
+ * operation which throws does not fail the rest of its batch.
+ */
 export class Draft implements QueueTransaction {
   readonly now = Date.now();
-  /** The error of a failed read. The attempt ends with that error, even if an operation has caught it. */
+  /** The error of the first failed read. It fails the whole attempt, even if an operation has caught it. */
   failure: { readonly error: unknown } | null = null;
   readonly deletedPrefixes: string[] = [];
   readonly #options: DraftOptions;
   readonly #id = `${this.now}-${randomBytes(8).toString('hex')}`;
   readonly #writes = new Map<string, Write>();
-  /** The events of each queue as JSON, by the queue's prefix for events. */
+  /** The events that the commit will write, as JSON, by the key prefix of their queue. */
   readonly #events = new Map<string, { readonly queue: QueueKeys; readonly texts: string[] }>();
   /** Keys that are known not to be in the store. */
   readonly #missing = new Set<string>();
-  /** The stored values that the commit checks. */
+  /** The values that were read with `get`. The commit fails if another writer has changed one of them. */
   readonly #checked = new Map<string, Promise<string | null>>();
   readonly #cursors = new Map<string, Cursor>();
   readonly #counts = new Map<string, Promise<number>>();
@@ -88,19 +102,19 @@ export class Draft implements QueueTransaction {
     return this.#writes.size + this.#events.size + this.deletedPrefixes.length === 0;
   }
 
-  /** Whether `transact` takes these writes. One write is left for the receipt. */
+  /** Whether the writes so far are within the limits of `transact`. One write is reserved for the receipt. */
   get fitsWrites(): boolean {
     const isSmall =
       this.#writes.size + this.#events.size < transactionOperationsMax && this.#bytes <= commitMaxBytes;
     return isSmall && this.deletedPrefixes.length === 0;
   }
 
-  /** Whether `transact` can check these reads. */
+  /** Whether the reads so far are within the number of comparisons that `transact` can check. */
   get fitsReads(): boolean {
     return this.#options.snapshot.comparisons <= transactionOperationsMax;
   }
 
-  /** The key by which the commit can be found after an unknown outcome. */
+  /** The key that exists only if this commit has taken effect. Null for a producer's commit, which needs no receipt. */
   get receipt(): string | null {
     return this.#options.receiptIn && this.#eventsWrite(this.#options.receiptIn).key;
   }
@@ -163,7 +177,8 @@ export class Draft implements QueueTransaction {
   async deleteAll(prefix: string): Promise<void> {
     const keys = await this.first(prefix, listedDeletionsMax + 1);
     if (keys.length <= listedDeletionsMax) return keys.forEach((key) => this.delete(key));
-    // A commit must not put a key into a range that it deletes.
+    // The store refuses a commit that puts a key into a range that it deletes, so drop the earlier writes in this
+    // range.
     for (const key of this.#writes.keys()) if (key.startsWith(prefix)) this.#set(key, undefined);
     this.deletedPrefixes.push(prefix);
     this.#undo.push(() => this.deletedPrefixes.pop());
@@ -192,22 +207,23 @@ export class Draft implements QueueTransaction {
     return false;
   }
 
-  /** Returns a function that takes back the operation's writes and events. */
+  /** Call this before each operation. Returns a function that rolls back the operation's writes and events. */
   beginOperation(): () => void {
     this.#bytesBeforeOperation = this.#bytes;
     return this.#savepoint();
   }
 
-  /** Each queue with events, and their number. */
+  /** Returns each queue that gets events from this commit, with the number of those events. */
   eventCounts(): (readonly [QueueKeys, number])[] {
     return Array.from(this.#events.values(), ({ queue, texts }) => [queue, texts.length] as const);
   }
 
-  /** All that the commit writes, with one key for the events of each queue. */
+  /** Returns all writes of the commit. The events of each queue are written together, as one key. */
   writes(): Write[] {
     const { receiptIn, onlyDeletes } = this.#options;
     const writes = [...this.#writes.values()];
-    // Without another put, no job uses a position that the counters have handed out, so the counters need no write.
+    // A full store refuses puts, so drop the write of `counters`. That is safe, because a commit that only deletes
+    // stores no job at a new position.
     if (onlyDeletes) return writes.filter(({ key }) => !isCounters(key));
     for (const { queue } of this.#events.values()) writes.push(this.#eventsWrite(queue));
     if (receiptIn !== null && !this.isEmpty && !this.#events.has(receiptIn.root))
@@ -269,7 +285,10 @@ export class Draft implements QueueTransaction {
   }
 }
 
-/** Reads until the cursor has `count` keys, or its range ends. Concurrent calls take no more keys than one would. */
+/**
+ * Reads one more key, unless the cursor has `count` keys or its range has ended. Calls run one after the other, so that
+ * concurrent calls read no extra keys, which the commit would have to check.
+ */
 async function pull(cursor: Cursor, count: number): Promise<void> {
   cursor.pulled = cursor.pulled.then(async () => {
     if (cursor.isOver || cursor.keys.length >= count) return;

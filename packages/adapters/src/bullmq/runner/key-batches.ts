@@ -1,38 +1,48 @@
 import type { QueueReader } from '../store/queue-reader.ts';
 
-/** A job can have more than a MiB, so one request reads only eight. */
+/** One request reads at most eight jobs, because each can be larger than 1 MiB. A job has two keys. */
 const batchKeysMax = 16;
-/** A longer value counts as several reads, because a member refuses large reads that pile up. */
+/**
+ * A value longer than this counts as several reads in `ReadGate`, because a member refuses large reads if too many are
+ * pending.
+ */
 const smallValueLength = 32 * 1024;
-/** The first requests of a list expect large values. */
+/**
+ * Until the first answer shows the size of the values, each key counts as this many reads, in case the values are
+ * large.
+ */
 const firstKeyWeight = 4;
 
 type Texts = (string | null)[];
 
 export type BatchSource = {
-  /** Runs a query after all earlier writes. `weigh` is for `ReadGate`. */
+  /** Runs a query after all earlier writes have settled. `weigh` returns the query's size for `ReadGate`. */
   read(query: (reader: QueueReader) => Promise<Texts>, weigh: () => number): Promise<Texts>;
-  /** Changes with every write that is submitted. */
+  /** Returns a number that grows with every submitted write. */
   writeCount(): number;
 };
 
-/** Lets reads that are made together share requests, as those for the jobs of a list are. */
+/**
+ * Combines reads that start at the same time into shared requests. BullMQ loads a list of jobs with one read for each
+ * job.
+ */
 export class KeyBatches {
   readonly #source: BatchSource;
   #open: { readonly keys: string[]; readonly writeCount: number; readonly texts: Promise<Texts> } | null =
     null;
   #running = 0;
-  /** For how many small reads a key counts, by the last answer. */
+  /** How many reads each key counts as in `ReadGate`, estimated from the sizes of the values in the last answer. */
   #keyWeight = firstKeyWeight;
 
   constructor(source: BatchSource) {
     this.#source = source;
   }
 
-  /** Reads keys at one revision. */
+  /** Reads the values of keys at one revision. The value of a missing key is null. */
   async read(...keys: readonly string[]): Promise<Texts> {
     const writeCount = this.#source.writeCount();
-    // A batch waits only for the writes before its first read.
+    // Start a new request if a write was submitted since the open one began. The open request would not wait for that
+    // write.
     if (this.#open?.writeCount !== writeCount || this.#open.keys.length + keys.length > batchKeysMax) {
       const all: string[] = [];
       void Promise.resolve().then(() => (this.#open = null));
@@ -42,7 +52,7 @@ export class KeyBatches {
     return (await this.#open.texts).slice(end - keys.length, end);
   }
 
-  /** `keys` grows until the next microtask, which is before the query runs. */
+  /** Sends one request. `read` may still add to `keys` until the next microtask, and the query runs only after that. */
   async #send(keys: readonly string[]): Promise<Texts> {
     if (this.#running++ === 0) this.#keyWeight = firstKeyWeight;
     try {

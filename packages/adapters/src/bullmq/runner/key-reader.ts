@@ -1,6 +1,9 @@
 import type { CallOptions, KeyValue, QuorateClient, ReadOptions } from '@quorate/client';
 
-/** Keys that are asked for together share requests. One request for each would crowd out the client's other calls. */
+/**
+ * Combines concurrent reads of single keys into one `getMany`. A request for each key would crowd out the client's
+ * other calls.
+ */
 export class KeyReader {
   readonly #client: QuorateClient;
   readonly #options: CallOptions & ReadOptions;
@@ -13,7 +16,7 @@ export class KeyReader {
     this.#options = options;
   }
 
-  /** Reads each key only once. */
+  /** Reads a key. Later calls for the same key return the first result. */
   get(key: string): Promise<KeyValue | null> {
     const entry = this.#entries.get(key) ?? this.#fetch(key);
     this.#entries.set(key, entry);
@@ -24,7 +27,7 @@ export class KeyReader {
     const keys: string[] = [];
     const wanted = (this.#wanted ??= {
       keys,
-      // The operations of a batch ask after different numbers of microtasks.
+      // Wait for `nextTick`, because the operations of a batch reach their reads after different numbers of microtasks.
       entries: new Promise((resolve) => process.nextTick(resolve)).then(async () => {
         this.#wanted = null;
         return this.#client.getMany(keys, { ...this.#options, chunked: true });

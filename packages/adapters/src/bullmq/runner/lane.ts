@@ -16,17 +16,22 @@ export type LaneOptions = {
   readonly client: QuorateClient;
   readonly queue: QueueKeys;
   readonly memory: LaneMemory;
-  /** How long a producer's batch may take. Null for the lane of workers, which waits through outages. */
+  /**
+   * The timeouts of a producer's batch. Null for a lane of workers, whose batches are retried until an outage is over.
+   */
   readonly timeouts: ProducerTimeouts | null;
   onEvents(queue: QueueKeys, count: number): void;
   onIdle(): void;
 };
 
-/** An operation that was submitted. */
+/** The caller's handle for an operation that was submitted to a lane. */
 export type Call<Result> = {
-  /** If the call is withdrawn while its commit is under way, this still settles with what that commit has done. */
+  /**
+   * The operation's result. If the call is withdrawn after its commit was sent, this still reports what that commit has
+   * done.
+   */
   readonly result: Promise<Result>;
-  /** Keeps the operation out of later attempts, and rejects `result` with the reason. */
+  /** Cancels the call: no later attempt runs its operation, and `result` rejects with `reason`. */
   withdraw(reason: Error): void;
   readonly conflicts: Readonly<Conflicts>;
 };
@@ -36,16 +41,22 @@ type Pending = PromiseWithResolvers<unknown> & {
   readonly number: number;
   readonly conflicts: Conflicts;
   withdrawal: Error | null;
-  /** The store has refused a batch with this operation, so it gets a commit of its own. */
+  /**
+   * True if the store has refused a batch with this operation. The operation then gets its own commit, so that only the
+   * faulty one fails.
+   */
   isAlone: boolean;
-  /** The store has refused this cleanup because it is full. */
+  /** True if a full store has refused this operation, which frees space. It then runs again without its puts. */
   onlyDeletes: boolean;
 };
 
-/** Commits the operations of one queue's producers, or of its workers, in batches and in the order of their calls. */
+/**
+ * A *lane* holds this process's pending writes to one queue, and commits them in batches, in the order of their calls.
+ * Each queue has one lane for producers and one for workers.
+ */
 export class Lane {
   readonly #options: LaneOptions;
-  /** The calls from the index `#head` on have not ended. */
+  /** The calls from the index `#head` on are pending. Those before it have settled. */
   #pending: Pending[] = [];
   #head = 0;
   #submitted = 0;
@@ -71,13 +82,13 @@ export class Lane {
     return { result: call.promise as Promise<Result>, withdraw, conflicts };
   }
 
-  /** Resolves when all calls so far have ended. */
+  /** Resolves when all calls that were submitted so far have settled. */
   async settled(): Promise<void> {
     await Promise.allSettled([this.#pending.at(-1)?.promise]);
   }
 
   async #drain(): Promise<void> {
-    // Calls that are made in reaction to the last results join the next batch.
+    // Wait before each batch, so that it includes the calls that the program makes in reaction to the last results.
     const { client } = this.#options;
     for (await nextSend(client); this.#head < this.#pending.length; await nextSend(client)) {
       const calls = this.#nextCalls();
@@ -91,7 +102,7 @@ export class Lane {
         await this.#recover(calls, error, submitted, signal);
       }
       this.#running = null;
-      // Removing calls one by one would move all the others each time.
+      // Drop the settled calls only when they are the majority, because each removal copies the rest of the array.
       if (this.#head * 2 > this.#pending.length && this.#head < this.#pending.length) {
         this.#pending = this.#pending.slice(this.#head);
         this.#head = 0;
@@ -102,7 +113,10 @@ export class Lane {
     this.#options.onIdle();
   }
 
-  /** The first calls, up to a withdrawn one. */
+  /**
+   * Returns the calls for the next batch. Rejects withdrawn calls at the front, and ends the batch before any other
+   * withdrawn call.
+   */
   #nextCalls(): Pending[] {
     for (let call; (call = this.#pending[this.#head])?.withdrawal; this.#head += 1)
       call.reject(call.withdrawal);
@@ -144,7 +158,7 @@ export class Lane {
           hasCommitted(client, queue, { receipt, revision }, ending);
         if (await throughOutages(ending, search)) return last;
       } catch {
-        // The outcome stays unknown, so the operations that were sent must not run again.
+        // The commit may have taken effect, so reject its operations. Running them again could apply them twice.
         return { ...last, outcomes: outcomes.map(() => ({ status: 'rejected', reason: error })) };
       }
       throw new QuorateError('conflict', 'the commit has not taken effect', { cause: error });
@@ -163,7 +177,10 @@ export class Lane {
     if (counts.length === 0 && draft.receipt !== null) this.#options.onEvents(this.#options.queue, 1);
   }
 
-  /** Decides what becomes of calls whose batch had no effect. `submitted` calls existed when the batch began. */
+  /**
+   * Retries or rejects the calls of a batch that has failed without any effect. `submitted` is the number of calls that
+   * the lane had received when the batch began.
+   */
   async #recover(
     calls: readonly Pending[],
     error: unknown,
@@ -184,7 +201,8 @@ export class Lane {
       await pauseAfter(error, signal);
     } else {
       if (isWorker && !sizeRefusals.has(code ?? '')) await pauseAfter(error, signal);
-      // Also reject the calls that were waiting when the batch began. Otherwise each batch of them would wait for its own timeout.
+      // In an outage, also reject the calls that were waiting when the batch began. Otherwise each further batch would
+      // wait for its own timeout.
       const isOutage = !mayHaveOneCause && code !== 'database-full';
       const end = isOutage ? submitted : (calls.at(-1) as Pending).number + 1;
       for (let call; (call = this.#pending[this.#head]) !== undefined && call.number < end; this.#head += 1)
@@ -198,20 +216,27 @@ const sizeRefusals: ReadonlySet<string> = new Set([
   'too-many-operations',
   'reads-too-much',
 ]);
-/** One operation can cause these refusals of a whole batch, as when a job's parent is in a queue that the user may not write. */
+/**
+ * A single operation can make the store refuse its whole batch with these codes, as when a job's parent is in a queue
+ * that the user may not write.
+ */
 const singleOperationRefusals: ReadonlySet<string> = new Set([
   ...sizeRefusals,
   'permission-denied',
   'invalid-argument',
 ]);
 
-/** Each client's lanes have a queue of their own, because each process of the test cluster has its own time. */
+/** Each client has its own `SendQueue`. A shared one would mix the clocks of the test cluster's simulated processes. */
 const sendQueues = new WeakMap<QuorateClient, SendQueue>();
 
-/** Resolves when the calls that a program starts together are complete. */
+/**
+ * Resolves when the next batch should be sent, which is after the program has made the calls that it starts together.
+ * `SendQueue` chooses that moment, so that a batch need not wait behind code that computes.
+ */
 async function nextSend(client: QuorateClient): Promise<void> {
   const queue = sendQueues.get(client) ?? new SendQueue(() => performance.now());
   sendQueues.set(client, queue);
-  // The test cluster does not simulate `setImmediate`, so much simulated time could pass before it fires.
+  // The timer is for the test cluster. It does not simulate `setImmediate`, so much simulated time could pass before
+  // that fires.
   await Promise.race([new Promise<void>((resolve) => queue.add(resolve)), sleep(1)]);
 }

@@ -3,14 +3,23 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type CallOptions, QuorateError, type QuorateErrorCode } from '@quorate/client';
 import { lateTimerMs } from '@quorate/client/internal';
 
-/** The pause before a worker repeats a request. The client has already retried it until its timeout. */
+/**
+ * The pause before a worker repeats a failed request. It can be short, because the client has already retried until its
+ * timeout.
+ */
 const retryPauseMs = 200;
-/** A full store stays full for long, and each refused commit makes the leader look for the largest prefixes. */
+/**
+ * The pause after `database-full`. A full store stays full for long, and each refused commit makes the leader search
+ * for the largest prefixes.
+ */
 const fullPauseMs = 1_000;
-/** BullMQ repeats a claim that rejects without letting a timer fire, so a worker's calls reject only after this time. */
+/**
+ * A worker's call rejects only after this pause. BullMQ repeats a rejected fetch at once, and would otherwise spin
+ * without letting timers fire.
+ */
 const rejectionPauseMs = 1_000;
 
-/** Besides outages, these errors end without anybody changing the program. */
+/** Errors that are no outage, but that also go away without a change to the program. */
 const transientCodes: ReadonlySet<QuorateErrorCode> = new Set([
   'unknown-outcome',
   'answer-lost',
@@ -27,15 +36,17 @@ const transientCodes: ReadonlySet<QuorateErrorCode> = new Set([
   'deadline-exceeded',
 ]);
 
-/** Whether a worker should wait until the cause of this error is over. */
+/** Whether an error is temporary, so that a worker should retry its call and not report the error. */
 export function isTransient(error: unknown): error is QuorateError {
   if (!(error instanceof QuorateError)) return false;
-  // An embedded member that had to stop never returns.
+  // An embedded member that has stopped after a failure never restarts, so retrying is useless.
   if (error.hasMemberStopped === true) return false;
   return error.isOutage || error.outcome === 'unknown' || transientCodes.has(error.code);
 }
 
-/** Resolves after `ms`, or as soon as the signal is aborted. Fake timers of a test do not affect it. */
+/**
+ * Resolves after `ms`, or as soon as the signal is aborted. It uses real timers even if a test has installed fake ones.
+ */
 export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
   try {
     await sleep(ms, undefined, signal === undefined ? {} : { signal });
@@ -49,7 +60,10 @@ export async function pauseAfter(error: unknown, signal?: AbortSignal): Promise<
   return pause(error.code === 'database-full' ? fullPauseMs : retryPauseMs, signal);
 }
 
-/** Repeats a request until it succeeds. Rejects after a pause if waiting is of no use, and at once if `signal` aborts. */
+/**
+ * Repeats a request until it succeeds. Rejects after a pause if the error is not temporary, and at once if `signal` is
+ * aborted.
+ */
 export async function throughOutages<Result>(
   signal: AbortSignal,
   request: () => Promise<Result>,
@@ -66,10 +80,16 @@ export async function throughOutages<Result>(
   }
 }
 
-/** How long a producer's commit or query may take, and each of its requests. Null leaves that to the client. */
+/**
+ * `totalMs` limits a producer's whole commit or query, and `requestMs` each of its requests. If `requestMs` is null,
+ * the client's own timeout applies.
+ */
 export type ProducerTimeouts = { readonly totalMs: number; readonly requestMs: number | null };
 
-/** Runs the requests of a producer's commit or query. */
+/**
+ * Runs the requests of a producer's commit or query, and cancels them after `totalMs`. It then rejects with
+ * `deadline-exceeded`, or with `unknown-outcome` if a write may have taken effect.
+ */
 export async function withinTime<Result>(
   { totalMs, requestMs }: ProducerTimeouts,
   requests: (callOptions: CallOptions & { readonly signal: AbortSignal }) => Promise<Result>,
@@ -78,7 +98,8 @@ export async function withinTime<Result>(
   const { signal } = timeout;
   const [timer, dueMs] = [AbortSignal.timeout(totalMs), performance.now() + totalMs];
   const abort = (): void => timeout.abort(timer.reason);
-  // As in the client, a late timer lets the loop poll once, because the answer may have arrived during a block.
+  // If the timer is late, the event loop was blocked, and the answer may have arrived meanwhile. So let the loop poll
+  // for I/O once before the requests are cancelled.
   const onTimer = (): unknown => (performance.now() - dueMs > lateTimerMs ? setImmediate(abort) : abort());
   timer.addEventListener('abort', onTimer);
   try {
@@ -97,7 +118,10 @@ export async function withinTime<Result>(
   }
 }
 
-/** BullMQ recognizes this message. It ends a loop that is closing without reporting an error. */
+/**
+ * The error for calls that `close` cancels. BullMQ recognizes this message, and stops a closing worker without
+ * reporting an error.
+ */
 export function connectionClosed(): Error {
   return new Error('Connection is closed.');
 }

@@ -2,16 +2,18 @@ import type { CallOptions, QuorateClient } from '@quorate/client';
 import { isBefore, type KeySpan } from './key-span.ts';
 import { RecentMap } from './recent-map.ts';
 
-/** A bound lies this many keys behind the first. */
+/** A new bound is placed this many keys after the start of its range. */
 const keysWithinBound = 512;
-/** A range gets a bound only if it is read often. The bound is renewed regularly, because keys can be added before it. */
+/** A range gets a bound only after this many reads, because finding the bound costs a request. */
 const readsBeforeBound = 4;
+/** A bound is placed again after this many reads, because keys may have been added before it. */
 const readsPerBound = 64;
 const rangesMax = 64;
 
 /**
- * A member counts all keys of a range for each read, whatever its limit. So the first keys of a long range are read
- * only up to a bound, which is a key near its beginning. A wrong bound costs time, but changes no result.
+ * Speeds up reads of the first keys of a long range, such as the waiting jobs. A member counts all keys of a range for
+ * each read, even if the read has a limit. So such a read ends at a *bound*, which is a key near the start of the
+ * range. An outdated bound costs time, but changes no result.
  */
 export class RangeBounds {
   readonly #client: QuorateClient;
@@ -21,7 +23,7 @@ export class RangeBounds {
     this.#client = client;
   }
 
-  /** Resolves to null if the range should be read without a bound. */
+  /** Resolves to the key at which a read of this range should end, or to null if the whole range should be read. */
   async of({ prefix, from, to }: KeySpan, callOptions: CallOptions): Promise<string | null> {
     const known = this.#known.obtain(prefix, () => ({ bound: null, readsLeft: readsBeforeBound }));
     if (known.readsLeft-- <= 0) {
@@ -35,7 +37,7 @@ export class RangeBounds {
     return null;
   }
 
-  /** A reader has needed keys beyond the bound. */
+  /** Call this if a reader has needed keys beyond the bound. The next read then places a new bound. */
   notePassed(prefix: string): void {
     this.#known.obtain(prefix, () => ({ bound: null, readsLeft: 0 })).readsLeft = 0;
   }

@@ -5,27 +5,36 @@ import { isBefore } from './key-span.ts';
 
 const entriesMax = 512;
 const cacheMaxBytes = 1024 * 1024;
-/** A read of a job also reads ahead the next jobs of its index, up to these limits. */
+/** When a job is read, the jobs that follow it in its index are read into the cache too, up to these limits. */
 const aheadJobsMax = 32;
 const aheadMaxBytes = 256 * 1024;
 
-/** A missing key has no text, and the revision 0. */
+/** A cached key. If the key does not exist in the store, `text` is null and `modRevision` is 0. */
 export type Cached = { readonly text: string | null; readonly modRevision: number };
 
-/** The keys that a range had at a revision, up to `last`, without those that the lane has deleted. `last` is null for all keys. */
+/**
+ * The first keys of an index at `revision`, without those that the lane has deleted since. The list covers the index up
+ * to the key `last`, or the whole index if `last` is null.
+ */
 export type Head = { readonly keys: Set<string>; readonly last: string | null; readonly revision: number };
 
-/** What one lane has read and written. Any of it may be outdated, so it counts only once a commit has checked it. */
+/**
+ * Caches the keys that one lane has read and written. Any entry may be stale, so a result is valid only after a commit
+ * has checked its reads.
+ */
 export class ReadCache {
   readonly #queue: QueueKeys;
   readonly #indexes: ReadonlySet<string>;
-  /** The oldest first. */
+  /** The cached keys, oldest first, which is the order in which they are evicted. */
   readonly #entries = new Map<string, Cached>();
   readonly #heads = new Map<string, Head>();
-  /** The keys for events of the last commit from the cache, and of the commits since. */
+  /**
+   * The event keys that were written by the last commit from the cache, and by the commits since. `conditions` checks
+   * that they still exist.
+   */
   #eventsKeys: string[] = [];
   #bytes = 0;
-  /** About the size of the largest recent entry. */
+  /** Estimates the size of the largest recent entry, which limits how many jobs are read ahead. */
   #largestBytes = aheadMaxBytes;
 
   constructor(queue: QueueKeys) {
@@ -41,7 +50,7 @@ export class ReadCache {
     this.#delete(key);
     this.#entries.set(key, entry);
     this.#bytes += sizeOf(key, entry);
-    // After jobs have become smaller, more of them are read ahead again.
+    // Halve the estimate with each job, so that more jobs are read ahead again after jobs have become smaller.
     if (key.startsWith(this.#queue.job(''))) this.#largestBytes /= 2;
     this.#largestBytes = Math.max(this.#largestBytes, sizeOf(key, entry));
     for (const oldest of this.#entries.keys()) {
@@ -54,12 +63,15 @@ export class ReadCache {
     return this.#heads.get(prefix);
   }
 
-  /** Keeps only the heads of the queue's indexes. */
+  /** Caches the first keys of a range, but only if the range is the index of one of this queue's job states. */
   setHead(prefix: string, head: Head): void {
     if (this.#indexes.has(prefix)) this.#heads.set(prefix, head);
   }
 
-  /** For a key of a job near the head of an index, returns the corresponding keys of the next jobs that are not cached. */
+  /**
+   * Returns the keys to read ahead. If `key` is the data or status of a job near the start of an index, those are the
+   * same keys of the next jobs, unless they are cached already.
+   */
   following(key: string): string[] {
     const folder = [this.#queue.job(''), this.#queue.status('')].find((each) => key.startsWith(each));
     if (folder === undefined) return [];
@@ -75,7 +87,10 @@ export class ReadCache {
     return [];
   }
 
-  /** Applies a commit's writes to the cache. `revision` is null after `transact`, which does not return the revision. */
+  /**
+   * Applies a commit's writes to the cache. `revision` is null after `transact`, which does not return it. The written
+   * keys are then evicted.
+   */
   apply(writes: readonly Write[], revision: number | null): void {
     const events = writes.find(({ key, value }) => value !== null && key.startsWith(this.#queue.events));
     if (events === undefined) return this.clear();
@@ -92,8 +107,8 @@ export class ReadCache {
   }
 
   /**
-   * These comparisons fail if a restore has undone a commit that was applied to the cache. The checks of the reads would miss that,
-   * because a restore brings deleted keys back with their old revisions.
+   * Returns comparisons that fail if a restore from a backup has undone a commit that the cache reflects. The usual
+   * checks of the reads would miss that, because a restore brings deleted keys back with their old revisions.
    */
   conditions(): Comparison[] {
     return this.#eventsKeys.map((key) => compare(key, 'version', '>', 0));

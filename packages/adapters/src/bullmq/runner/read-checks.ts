@@ -8,9 +8,12 @@ type RangeRead = {
   readonly keys: string[];
 };
 
-/** Collects the reads that a commit without `transact` must check. */
+/**
+ * Records reads, and turns them into the comparisons of a commit. Cached and large commits need this, because they
+ * bypass `transact`.
+ */
 export class ReadChecks {
-  /** The `modRevision` of each key, or 0 for a missing one. */
+  /** The `modRevision` at which each key was read, or 0 if the key was missing. */
   readonly #keys = new Map<string, number>();
   readonly #ranges: RangeRead[] = [];
 
@@ -23,7 +26,10 @@ export class ReadChecks {
     this.#keys.set(key, modRevision);
   }
 
-  /** Passes on the keys that a range had at a revision. Only the part up to the last key that is taken is checked. */
+  /**
+   * Yields `keys`, which a range had at `revision`, and records them. The commit checks the range only up to the last
+   * key that the caller has taken.
+   */
   async *range(
     { from, to }: KeySpan,
     revision: number,
@@ -39,7 +45,7 @@ export class ReadChecks {
     read.to = to;
   }
 
-  /** These hold while everything that was read is unchanged. */
+  /** Returns comparisons that hold only if no recorded key or range has changed since it was read. */
   conditions(): Comparison[] {
     return [
       ...Array.from(this.#keys, ([key, revision]) => compare(key, 'modRevision', '=', revision)),

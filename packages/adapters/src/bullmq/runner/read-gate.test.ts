@@ -4,7 +4,7 @@ import { setImmediate as immediate } from 'node:timers/promises';
 import { QuorateError } from '@quorate/client';
 import { ReadGate } from './read-gate.ts';
 
-/** Queries of which two fill the gate, and which the test ends by hand. */
+/** Starts `count` queries that the test settles by hand. Each weighs half of the gate's limit, so two run at once. */
 function start(count: number, gate = new ReadGate('reject')) {
   const running: PromiseWithResolvers<number>[] = [];
   const query = async () => {

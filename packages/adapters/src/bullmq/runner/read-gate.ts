@@ -1,14 +1,17 @@
 import { QuorateError } from '@quorate/client';
 
-/** So many small reads leave room for the client's other calls. */
+/** At most 256 small reads run at once, so that the client's other calls are not refused. */
 const weightMax = 256;
 const waitingMax = 250_000;
 
 type Waiting = PromiseWithResolvers<void> & { readonly weigh: () => number; weight: number };
 
-/** Limits the queries that run at once, because BullMQ starts one for each job of a list. The others wait in order. */
+/**
+ * Limits how many queries run at once, because BullMQ starts a query for each job of a list. Further queries wait in
+ * order.
+ */
 export class ReadGate {
-  /** The queries with the numbers from `#first` up to, but not including, `#end`. */
+  /** The waiting queries by their sequence numbers, which run from `#first` up to, but not including, `#end`. */
   readonly #waiting = new Map<number, Waiting>();
   #first = 0;
   #end = 0;
@@ -16,12 +19,18 @@ export class ReadGate {
   #successes = 0;
   readonly #inOutage: 'reject' | 'wait';
 
-  /** `inOutage` says what becomes of the waiting queries when a running one fails in an outage. */
+  /**
+   * `inOutage` says whether the waiting queries are rejected or keep waiting when a running query fails because of an
+   * outage.
+   */
   constructor(inOutage: 'reject' | 'wait') {
     this.#inOutage = inOutage;
   }
 
-  /** `weigh` says for how many small reads the query counts, when its turn comes. The query's timeout should begin when it runs. */
+  /**
+   * Runs a query as soon as there is room for it. `weigh` is called when the query is next in line, and returns how
+   * many small reads it counts as. Start the query's timeout inside `query`, so that the wait does not count.
+   */
   async run<Result>(weigh: () => number, query: () => Promise<Result>): Promise<Result> {
     if (this.#waiting.size >= waitingMax)
       throw new QuorateError('client-overloaded', `${waitingMax} reads of queues are waiting already`);

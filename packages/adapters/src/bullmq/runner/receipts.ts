@@ -2,8 +2,10 @@ import { type QuorateClient, QuorateError } from '@quorate/client';
 import { parseMeta, type QueueKeys } from '../store/layout.ts';
 
 /**
- * Finds out whether a commit with an unknown outcome has taken effect, and makes sure that it does not do so later.
- * `receipt` is the key for the commit's events, and `revision` is from before the commit.
+ * Finds out whether a commit with an unknown outcome has taken effect. If it has not, this rewrites the queue's `meta`,
+ * so that the commit cannot take effect later.
+ *
+ * `receipt` is the key to which the commit writes its events. `revision` is a revision from before the commit.
  */
 export async function hasCommitted(
   client: QuorateClient,
@@ -11,7 +13,8 @@ export async function hasCommitted(
   { receipt, revision }: { readonly receipt: string; readonly revision: number },
   signal: AbortSignal,
 ): Promise<boolean> {
-  // An empty value marks the end of the search in the history. A commit never writes that value.
+  // If the receipt is missing, write an empty value to its key, at which the search below stops. A commit never writes
+  // an empty receipt.
   const isPresent = await client.transact(
     async (tx) => {
       const [meta, found] = await Promise.all([tx.get(queue.meta), tx.get(receipt)]);
@@ -23,7 +26,7 @@ export async function hasCommitted(
     { signal, label: 'bullmq' },
   );
   if (isPresent) return true;
-  // Other processes may have trimmed the events meanwhile, but the history still has the receipt.
+  // Another process may have deleted the receipt when it trimmed old events, so search the store's history for it.
   const mark = await client.put(receipt, '', { signal });
   for (let startRevision = revision + 1; startRevision <= mark.revision; ) {
     try {

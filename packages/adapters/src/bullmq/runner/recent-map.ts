@@ -1,4 +1,4 @@
-/** Keeps the values that were used most recently. */
+/** A least-recently-used cache of at most `sizeMax` values. */
 export class RecentMap<Value> {
   readonly #values = new Map<string, Value>();
   readonly #sizeMax: number;

@@ -4,23 +4,29 @@ import type { KeySpan } from './key-span.ts';
 import type { RangeBounds } from './range-bounds.ts';
 import { ReadChecks } from './read-checks.ts';
 
-/** The most keys of a range that are fetched at once. */
+/** A range is read in pages of at least this many keys. */
 const pageKeys = 32;
 
-/** Where a draft reads the stored state. */
+/** The source from which a `Draft` reads stored keys. Each of the three commit paths has its own implementation. */
 export type Snapshot = {
   /** How many comparisons `transact` needs for the reads so far. */
   readonly comparisons: number;
-  /** A revision before the commit. */
+  /** A revision of the store from before the commit. */
   readonly revision: number;
   get(key: string, isChecked: boolean): Promise<string | null>;
-  /** Resolves when `keys` can no longer return a later state of an index. Without this method, the first `get` ensures that. */
+  /**
+   * Fixes the state of the index that `keys` will return, so that a later count of that index is not older than its
+   * keys. A snapshot without this method is fixed by its first `get`.
+   */
   pin?(prefix: string): Promise<unknown>;
-  /** The keys of a range in order. Only those that are taken from the iterator are checked. */
+  /**
+   * Yields the keys of a range in order. The commit checks only the part of the range that the caller has iterated
+   * over.
+   */
   keys(span: KeySpan, expected: number): AsyncIterator<string, void>;
 };
 
-/** Reads through `transact`, which checks every read. */
+/** Reads inside `transact`, whose commit checks every read. */
 export class TransactSnapshot implements Snapshot {
   revision = 0;
   readonly #tx: Tx;
@@ -65,7 +71,7 @@ export class TransactSnapshot implements Snapshot {
   }
 }
 
-/** Reads at one revision without `transact`, and collects the checks for a large commit. */
+/** Reads at one revision without `transact`, and records the reads that a large commit must check. */
 export class RevisionSnapshot implements Snapshot {
   readonly revision: number;
   readonly checks = new ReadChecks();

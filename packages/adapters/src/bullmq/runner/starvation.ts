@@ -1,29 +1,45 @@
-/** The first conflict earns a turn, and a turn has two attempts. So a call that only waits for its turn does not starve. */
+/**
+ * A call starves only after it has lost its first attempt and the attempts of a whole turn. Waiting long for a turn is
+ * not enough.
+ */
 const starvingConflictsMin = 3;
+/**
+ * The lost attempts must also have taken this long together, so that a quick process does not starve in a short burst
+ * of conflicts.
+ */
 const starvingMinMs = 5_000;
 
-/** The attempts that one call has lost to other writers. The wait in the lane does not count, nor does an attempt that an outage has ended. */
+/**
+ * The attempts that one call has lost to other writers, and the time that they took. Waiting in the lane does not
+ * count, nor does an attempt that failed in an outage.
+ */
 export type Conflicts = {
   count: number;
   lostMs: number;
-  /** Whether it has also lost an attempt that left out all optional work. */
+  /** Whether the call has conflicted even in an attempt without optional work. Its next attempts then run alone. */
   hasLostWhileStarving: boolean;
 };
 
 /**
- * Decides how much a batch attempts. A process whose round trips are slow, as when it computes, gets no turn and loses
- * to every quicker one. Such a batch first leaves out its optional work, and then all operations but the first.
+ * Shrinks a batch that keeps conflicting, so that it reads fewer keys that other processes change.
+ *
+ * A process with slow round trips, such as one that computes, gets no turn, and loses every attempt to quicker
+ * processes. Its batch then *starves*. It first leaves out optional work, such as fetching the next job. If it still
+ * conflicts, only its first operation runs.
  */
 export class Starvation {
   readonly #calls: readonly Conflicts[];
   #attempt = { startMs: 0, count: 0, isStarving: false };
 
-  /** `calls` has an entry for each operation of the batch. */
+  /** `calls` has the conflict counters of the batch's operations, in their order. */
   constructor(calls: readonly Conflicts[]) {
     this.#calls = calls;
   }
 
-  /** Returns how many of the first `wanted` operations to run, and whether they should leave out optional work. */
+  /**
+   * Returns how many of the batch's `wanted` operations this attempt should run, and whether they must leave out
+   * optional work.
+   */
   beginAttempt(wanted: number): { readonly count: number; readonly isStarving: boolean } {
     const { count, lostMs, hasLostWhileStarving } = this.#calls[0] as Conflicts;
     const isStarving = count >= starvingConflictsMin && lostMs >= starvingMinMs;
@@ -31,7 +47,7 @@ export class Starvation {
     return this.#attempt;
   }
 
-  /** Notes that the last attempt has conflicted. */
+  /** Counts a conflict for each operation that ran in the last attempt. */
   noteConflict(): void {
     const { startMs, count, isStarving } = this.#attempt;
     for (const call of this.#calls.slice(0, count)) {

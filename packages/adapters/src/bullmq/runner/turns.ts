@@ -1,9 +1,12 @@
-// How a commit gets its turn among the processes that write a queue (decision 0033).
+// Makes the processes that write one queue take turns, so that none conflicts for ever. Decision 0033 explains turns.
 import { type CallOptions, type QuorateClient, QuorateError, type Tx } from '@quorate/client';
 import { parseMeta, type QueueKeys, queueOf } from '../store/layout.ts';
 import type { Write } from './draft.ts';
 
-/** Each queue takes two of a transaction's 128 comparisons. */
+/**
+ * The most queues in which one transaction asks for a turn. Each takes two comparisons, and a few comparisons are kept
+ * spare.
+ */
 const queuesMax = 60;
 /** A round has three turns, and all rounds together have about the 100 attempts of a plain `transact`. */
 const attemptsPerRound = 9;
@@ -17,8 +20,9 @@ type Source = {
 };
 
 /**
- * Like `transact`. Commits from another process's cache take no turns, and can spoil every turn of this transaction. So after each
- * lost round, this function rewrites the `meta` of the queues in `lastWrites`, which makes other processes drop their caches.
+ * Runs `transact` in rounds of a few attempts. Another process's commits from its cache ignore turns, and can make
+ * every attempt conflict. So after each lost round, this function rewrites the `meta` of the queues in `lastWrites`.
+ * That makes the other processes drop their caches and take turns.
  */
 export async function transactInTurn<Result>(
   source: Source,
@@ -42,16 +46,21 @@ export async function transactInTurn<Result>(
   }
 }
 
-/** Makes every commit of the queue that is under way fail, because each checks `meta`. */
+/**
+ * Writes the queue's `meta` without changing it. Every pending commit to the queue then conflicts, because each checks
+ * that key.
+ */
 async function rewriteMeta(tx: Tx, queue: QueueKeys): Promise<void> {
   tx.put(queue.meta, JSON.stringify(parseMeta(queue, (await tx.get(queue.meta))?.text() ?? null)));
 }
 
 /**
- * Makes `tx` wait for a turn in the queues of a large commit that has conflicted. `revision` is that commit's snapshot.
+ * Makes `tx` wait for a turn in all queues of a large commit that has conflicted. `revision` is the revision at which
+ * that commit has read.
  *
- * Every commit checks the `meta` of its queues, so a transaction that writes these keys holds up all other commits. `tx` joins all
- * queues at once, so two such transactions cannot deadlock. Only a conflict earns a turn, so `tx` also reads a key that another process has changed.
+ * `tx` writes the `meta` of these queues. Every commit checks that key, so all other commits wait while `tx` has its
+ * turn. `tx` asks in all queues at once, so two such transactions cannot deadlock. A transaction gets a turn only after
+ * a conflict, so `tx` also reads a key that another process has changed since `revision`.
  */
 export async function askForTurn(
   tx: Tx,
@@ -67,11 +76,11 @@ export async function askForTurn(
       return { queue, newEvents };
     }),
   );
-  // If not all queues fit, the busy ones matter.
+  // If there are too many queues, prefer those with new events, because other processes are writing to them.
   const chosen = queues.sort((a, b) => Number(!a.newEvents) - Number(!b.newEvents)).slice(0, queuesMax);
   const joining = chosen.map(async ({ queue, newEvents }) => {
     const [meta] = await Promise.all([tx.get(queue.meta), tx.get(newEvents?.key ?? queue.counters)]);
-    // A deletion counts as a write too, and leaves no key in a queue that has none.
+    // If the queue has no `meta`, delete that key. This counts as a write too, and does not create the key.
     if (meta === null) tx.delete(queue.meta);
     else tx.put(queue.meta, meta.value);
   });

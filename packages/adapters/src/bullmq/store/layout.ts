@@ -4,10 +4,16 @@ import { textOf } from './given.ts';
 
 export const layoutVersion = 1;
 
-/** Stands in place of the version while `copyQueues` writes a queue. Release 0.9.0 refuses it too, and quotes it in its error. */
+/**
+ * Stored in place of the layout's version while `copyQueues` writes a queue. It reads as advice, because release 0.9.0
+ * refuses an unknown version and quotes it in its error.
+ */
 export const unfinishedCopy = '"unfinished copy" (run copyQueues again)';
 
-/** Positions at the back of the waiting jobs count up from here, and those at the front count down. */
+/**
+ * The positions of waiting jobs start here. They count up for jobs that are added at the back, and down for those at
+ * the front.
+ */
 const middlePosition = 4e15;
 
 export const states = [
@@ -22,25 +28,27 @@ export const states = [
 export type State = (typeof states)[number];
 export type FinishedState = 'completed' | 'failed';
 
-/** How far a child has got, in the view of its parent. */
+/** The groups into which a parent sorts its children, as in BullMQ's `getDependencies`. */
 export const childKinds = ['processed', 'ignored', 'failed', 'unprocessed'] as const;
 export type ChildKind = (typeof childKinds)[number];
 
 /** The part of a job that changes while it runs. */
 export type Status = {
   readonly state: State;
-  /** Sorts the job in the index of its state. */
+  /** The job's sort key in the index of its state, such as its due time. */
   readonly order: string;
   readonly delay?: number | undefined;
   readonly priority?: number | undefined;
   readonly parent?: (Required<Pick<ParentKeys, 'id'>> & ParentKeys) | undefined;
   readonly schedulerId?: string | undefined;
   readonly deduplicationId?: string | undefined;
-  /** False or missing if the job has no keys for children. */
+  /** False or missing if the job has no records of children, which saves reading that range. */
   readonly hasChildren?: boolean | undefined;
   /** The log has the lines with the numbers from `start` up to, but not including, `end`. */
   readonly log?: { readonly start: number; readonly end: number } | undefined;
-  /** Only an active job has a claim. */
+  /**
+   * The job's lock, which only an active job has. `claim` is its stored name. `deadline` is in milliseconds since 1970.
+   */
   readonly claim?: { readonly token: string; readonly deadline: number } | undefined;
   readonly attemptsStarted?: number | undefined;
   readonly attemptsMade?: number | undefined;
@@ -52,7 +60,7 @@ export type Status = {
   readonly returnvalue?: unknown;
   readonly failedReason?: string | undefined;
   readonly stacktrace?: readonly string[] | undefined;
-  /** The reason for which the next worker must fail the job instead of running it. */
+  /** If set, the next worker that fetches the job must fail it with this reason, and not run it. */
   readonly deferredFailure?: string | undefined;
 };
 
@@ -64,25 +72,31 @@ export type Content = {
   readonly timestamp: number;
 };
 
-/** A job gets a key for its status only at the first change, which saves one version for each job. */
+/**
+ * The value of the key `job/ID`. It includes the job's first status, so that adding a job need not write `status/ID`
+ * too.
+ */
 export type JobRecord = Content & { readonly initial: Status };
 
 export type Meta = {
   readonly layout: number | typeof unfinishedCopy;
-  /** These belong to BullMQ, such as `paused` and `concurrency`. */
+  /** BullMQ's own settings of the queue, such as `paused` and `concurrency`. */
   readonly fields: Readonly<Record<string, string>>;
-  /** What `copyQueues` has brought from Redis. It outlives those jobs, so that a second copy cannot run them again. */
+  /**
+   * Marks a finished `copyQueues`. The mark stays after the copied jobs are gone, so that a second copy cannot run them
+   * again.
+   */
   readonly copied?: { readonly digest: string; readonly jobs: number };
 };
 
-/** The last job id and the last position in an index that were handed out. */
+/** The last automatic job id, and the last position in an index, that the queue has assigned. */
 export type Counters = { readonly id: number; readonly position: number };
 
 export type Limiter = { readonly count: number; readonly until: number };
 
 export type Deduplication = { readonly jobId: string; readonly until?: number | undefined };
 
-/** A job that waits for the end of the active job with the same deduplication id. */
+/** A job that `keepLastIfActive` holds back until the active job with the same deduplication id has finished. */
 export type Successor = Omit<Content, 'timestamp'> & { readonly id: string };
 
 export type Scheduler = {
@@ -101,7 +115,10 @@ export type Scheduler = {
   readonly endDate?: number | undefined;
 };
 
-/** The newest `length` minutes before the number `end` are kept. A minute without a key had no jobs. */
+/**
+ * The totals of a queue's metrics. The count of each minute has a numbered key, and the `length` minutes before the
+ * number `end` are kept. A minute without a key had no jobs.
+ */
 export type Metrics = {
   readonly count: number;
   readonly previousCount: number;
@@ -118,10 +135,16 @@ export type ClientRecord = {
   readonly since: number;
 };
 
-/** An event has BullMQ's fields, with its name in `event`. `[value]` stands for the JSON of the value, which then needs no escapes. */
+/**
+ * An event with BullMQ's fields, and its name in `event`. A field that BullMQ expects as JSON text is given as
+ * `[value]`, so that it is not encoded twice.
+ */
 export type QueueEvent = Readonly<Record<string, string | number | readonly [unknown]>>;
 
-/** The events that every job has are stored as lists of their values. These are the names of the values. */
+/**
+ * To save space, the events that every job causes are stored as lists of values, without field names. This table has
+ * the names.
+ */
 const eventFields: ReadonlyMap<unknown, readonly string[]> = new Map([
   ['added', ['event', 'jobId', 'name']],
   ['waiting', ['event', 'jobId', 'prev']],
@@ -129,10 +152,16 @@ const eventFields: ReadonlyMap<unknown, readonly string[]> = new Map([
   ['completed', ['event', 'jobId', 'returnvalue', 'prev']],
 ]);
 
-/** The states from which a job becomes active share a folder, so that one watch wakes a worker. */
+/**
+ * The indexes of these states share the prefix `queued/`, so that an idle worker needs only one watch to notice a new
+ * job.
+ */
 const queuedStates: ReadonlySet<State> = new Set(['waiting', 'prioritized', 'delayed']);
 
-/** The names of one queue's keys. Methods without an id return the prefix of all such keys. */
+/**
+ * Builds the keys of one queue. A method whose id is optional returns the prefix of all such keys if the id is left
+ * out.
+ */
 export class QueueKeys {
   /** BullMQ's qualified name, such as `bull:mail`. */
   readonly name: string;
@@ -222,7 +251,10 @@ export class QueueKeys {
   }
 }
 
-/** Makes text one segment of a key. Lone surrogates are escaped too, because UTF-8 would turn all into one character. */
+/**
+ * Escapes a name or an id so that it is one segment of a key. Lone surrogates are escaped too, because UTF-8 would turn
+ * them all into the same character.
+ */
 function escapeName(text: string): string {
   const given = textOf(text);
   if (!/[%/\ud800-\udfff]/.test(given)) return given;
@@ -232,7 +264,7 @@ function escapeName(text: string): string {
   });
 }
 
-/** The text in the last segment of a key, such as the job id of an index entry. */
+/** Returns the unescaped last segment of a key, such as the job id in an index key. */
 export function nameIn(key: string): string {
   const name = key.slice(key.lastIndexOf('/') + 1);
   if (!name.includes('%')) return name;
@@ -241,7 +273,7 @@ export function nameIn(key: string): string {
   );
 }
 
-/** What follows the qualified name in the keys of a queue. */
+/** Matches the part of a queue's key that follows the queue's qualified name. */
 const keyEnd =
   /^(?:(?:meta|counters|limiter)$|(?:job|status|queued|active|completed|failed|waiting-children|children|log|deduplication|successor|scheduler|schedule|metrics|events|clients)\/)/;
 
@@ -254,7 +286,10 @@ export function isQueueKey(key: string, depth?: number): boolean {
   return false;
 }
 
-/** BullMQ's name for a worker of a queue. A worker's own name follows after `:w:`. */
+/**
+ * The client name by which BullMQ recognizes a queue's workers. BullMQ appends `:w:` and the worker's `name`, if it has
+ * one.
+ */
 export function clientNameOf(prefix: string, queueName: string): string {
   return `${prefix}:${Buffer.from(queueName).toString('base64')}`;
 }
@@ -269,13 +304,13 @@ export function queueOf(key: string): QueueKeys {
   return new QueueKeys(nameIn(key.slice(0, key.indexOf('/'))));
 }
 
-/** The number with which the order of an index entry begins, such as a due time. */
+/** Returns the number by which an index key sorts, such as the due time of a delayed job. */
 export function numberIn(key: string): number {
   const end = key.lastIndexOf('/');
   return Number.parseInt(key.slice(key.lastIndexOf('/', end - 1) + 1, end), 10);
 }
 
-/** A negative position sorts before all positive ones. */
+/** Returns the sort key of a waiting job. A negative position, as for a `lifo` job, sorts before all positive ones. */
 export function waitingOrder(position: number): string {
   return digits(middlePosition + position);
 }
@@ -288,20 +323,23 @@ export function delayedOrder(dueAt: number, position: number): string {
   return `${digits(dueAt)}-${digits(position, 12)}`;
 }
 
-/** The position that a delayed job got when it was delayed. */
+/** Returns the value of the queue's position counter at the time when this job was delayed. */
 export function positionOfDelayed({ order }: Status): number {
   return Number(order.slice(order.indexOf('-') + 1));
 }
 
-/** Writes a number so that keys sort by it. Numbers outside of the range sort first or last. */
+/**
+ * Pads a number with zeros, so that keys sort numerically. A negative number is written as 0, and one that is too large
+ * as the maximum.
+ */
 export function digits(number: number, width = 16): string {
   const max = Math.min(10 ** width - 1, Number.MAX_SAFE_INTEGER);
   return String(Math.min(Math.max(Math.floor(number) || 0, 0), max)).padStart(width, '0');
 }
 
 /**
- * Writes a priority so that keys sort by it, also if it is negative or a fraction: `-` sorts before `.`, and that before the digits.
- * Release 0.9.0 writes all priorities below 1 as zeros, and -1 still shares them.
+ * Formats a priority so that keys sort by it, even if it is negative or a fraction. That works because `-` sorts before
+ * `.`, and `.` before the digits. Release 0.9.0 wrote every priority below 1 as zeros, which is now the form of -1.
  */
 export function priorityDigits(priority: number): string {
   if (priority < -1) return `-${priorityDigits(Math.max(1, 1e7 + priority))}`;
@@ -309,7 +347,10 @@ export function priorityDigits(priority: number): string {
   return digits(rank, 7) + (rank % 1 > 0 ? `.${digits((rank % 1) * 1e6, 6)}` : '');
 }
 
-/** The name of the key for one commit's events. It has their number, so that trimming need not read values. */
+/**
+ * Returns the last segment of the key for one commit's events. It ends with the number of events, so that trimming need
+ * not read the values.
+ */
 export function eventsName(commitId: string, count: number): string {
   return `${commitId}-${count}`;
 }
@@ -325,7 +366,7 @@ export function formatEvent(event: QueueEvent): string {
   return JSON.stringify(isList ? given.map(([, value]) => value) : event);
 }
 
-/** The events in the value of a key, each with the names and texts of its fields. */
+/** Parses the value of an event key. Each event becomes a list of field names and their values as text. */
 export function parseEvents(text: string): [name: string, text: string][][] {
   const textOfField = (value: unknown): string =>
     Array.isArray(value) ? JSON.stringify(value[0]) : String(value);

@@ -1,10 +1,16 @@
 import { QuorateError } from '@quorate/client';
 import { textOf } from './given.ts';
 
-/** A member's default limit for one write is 1.5 MiB. The rest is left for the request's own fields and a key prefix. */
+/**
+ * The most bytes that one commit writes. A member accepts 1.5 MiB by default, and the difference is left for the
+ * request's own fields and a key prefix.
+ */
 export const commitMaxBytes = 1_400 * 1024;
 
-/** These limits let every later change of a job fit into one commit. A result is written three times: see the layout. */
+/**
+ * With these limits, every later change of a job fits into one commit. A child's result is written three times: to its
+ * status, to its parent, and to an event.
+ */
 const valueMaxBytes = {
   'name, data and options': 1024 * 1024,
   result: 400 * 1024,
@@ -22,7 +28,10 @@ export function checkSize(part: keyof typeof valueMaxBytes, text: string): void 
   throw new QuorateError('request-too-large', message, { hint });
 }
 
-/** A failure must always be stored, so its texts are cut instead of refused. The limits are in UTF-16 code units. */
+/**
+ * Failing a job must always succeed, so a long reason or stack trace is cut, and not refused. The limits are in UTF-16
+ * code units.
+ */
 const failureMaxLength = 16 * 1024;
 const stacktraceMaxLength = 64 * 1024;
 
@@ -31,7 +40,7 @@ export function cutFailure(text: string): string {
   return `${text.slice(0, failureMaxLength)}… (cut at the limit of ${failureMaxLength} characters)`;
 }
 
-/** Keeps the newest traces that fit. */
+/** Cuts each stack trace, and keeps the newest traces that fit into `stacktraceMaxLength` together. */
 export function cutStacktrace(traces: readonly string[]): string[] {
   let length = 0;
   const cut = traces.map((trace) => cutFailure(textOf(trace)));

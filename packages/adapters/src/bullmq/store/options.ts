@@ -1,8 +1,11 @@
-// The options of jobs, schedulers and workers. `NaN` and `null` mean that an option is not given.
+// Converts the options of jobs, schedulers and workers. `NaN` and `null` mean that an option is not given.
 import type { KeepJobs, WorkerOptions } from 'bullmq';
 import { durationOf, noLimit, optionOf } from './given.ts';
 
-/** Which finished jobs stay: the newest `count`, for at most `age` seconds. A negative count keeps all. */
+/**
+ * Which finished jobs are kept: the newest `count`, for at most `age` seconds. A negative `count` means no limit on
+ * their number.
+ */
 export type Retention = { readonly count?: number; readonly age?: number; readonly limit?: number };
 
 /** BullMQ's `removeOnComplete` or `removeOnFail`. */
@@ -15,7 +18,10 @@ const limits: ReadonlySet<string> = new Set(
   ),
 );
 
-/** BullMQ applies these defaults before it calls the factory, so `NaN` and `null` have replaced them. */
+/**
+ * BullMQ's defaults for a worker. BullMQ applies them before it calls the backend's factory, but an option of `NaN` or
+ * `null` overwrites them, so the backend restores them.
+ */
 const workerDefaults = {
   lockDuration: 30_000,
   maximumRateLimitDelay: 30_000,
@@ -39,28 +45,37 @@ function storedValue(name: string, value: unknown): unknown {
   return value === Infinity && limits.has(name) ? noLimit : undefined;
 }
 
-/** Copies options, because the program may change them before they are stored. As with Redis, text stays text. */
+/**
+ * Returns a deep copy of options for storing, because the program may change them before the commit. As with Redis, a
+ * number that is given as text stays text.
+ */
 export function copyOf<Options extends object>(options: Options): Options {
   return JSON.parse(JSON.stringify(options, storedValue)) as Options;
 }
 
-/** Corrects BullMQ's own copy of a worker's options, from which it then derives `lockRenewTime` and its timers. */
+/**
+ * Replaces `NaN`, `null` and `Infinity` in a worker's options. It changes BullMQ's own object, because BullMQ then
+ * derives `lockRenewTime` and its timers from it.
+ */
 export function correctWorkerOptions(options: Partial<WorkerOptions>): void {
   const { removeOnComplete, removeOnFail, limiter, metrics } = options;
-  // BullMQ refuses a `concurrency` of NaN.
+  // Do not warn about a `concurrency` of NaN, because BullMQ itself refuses it.
   for (const group of [{ ...options, concurrency: 1 }, removeOnComplete, removeOnFail, limiter, metrics])
     for (const [name, value] of Object.entries(group ?? {})) warnOfNaN(name, value);
   options.lockDuration = durationOf(options.lockDuration, workerDefaults.lockDuration);
   for (const name of ['maximumRateLimitDelay', 'runRetryDelay'] as const)
     options[name] = optionOf(options[name]) ?? workerDefaults[name];
-  // BullMQ goes on to refuse other wrong values of these options.
+  // Replace only NaN here, because BullMQ itself refuses other invalid values of these options.
   for (const name of ['stalledInterval', 'maxStalledCount', 'drainDelay'] as const)
     if (Number.isNaN(options[name])) options[name] = workerDefaults[name];
   if (options.stalledInterval === Infinity) options.stalledInterval = durationOf(Infinity, 0);
   if (options.drainDelay === Infinity) options.drainDelay = Math.floor(durationOf(Infinity, 0) / 1_000);
 }
 
-/** As with Redis, text in place of the whole option means `true` for a job, and nothing for a worker. */
+/**
+ * Combines a job's `removeOnComplete` or `removeOnFail` with the worker's, which applies if the job has none. As with
+ * Redis, text counts as `true` in a job's option, and is ignored in a worker's.
+ */
 export function retentionOf(ofJob: Keep, ofWorker: Keep): Retention {
   const isGiven = ofJob !== undefined && ofJob !== null && !Number.isNaN(ofJob);
   const keep = isGiven ? ofJob : typeof ofWorker !== 'string' && (ofWorker ?? false);
@@ -68,14 +83,17 @@ export function retentionOf(ofJob: Keep, ofWorker: Keep): Retention {
     typeof keep === 'object' ? keep : { count: typeof keep === 'number' ? keep : keep ? 0 : -1 };
   const [count = noLimit, age = noLimit, limit = -1] = [given.count, given.age, given.limit].map(optionOf);
   return {
-    // Without a limit, the end of a job need not read the index of the finished jobs.
+    // Turn an infinite count into -1, so that finishing a job need not read the index of the finished jobs.
     count: count === noLimit ? -1 : Math.floor(count),
     ...(Math.abs(age) < noLimit && { age }),
     ...(limit >= 0 && { limit }),
   };
 }
 
-/** For how many minutes metrics are kept. 0 counts nothing. As with Redis, a negative number keeps only the total. */
+/**
+ * Returns for how many minutes metrics are kept. 0 turns metrics off. As with Redis, a negative number keeps only the
+ * total.
+ */
 export function metricsMinutesOf(metrics: WorkerOptions['metrics']): number {
   return metrics?.maxDataPoints ? Math.floor(optionOf(metrics.maxDataPoints) ?? 0) || -1 : 0;
 }

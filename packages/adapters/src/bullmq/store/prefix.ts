@@ -3,7 +3,10 @@ import type { AdapterOptions } from '../../key-space.ts';
 
 export const defaultPrefix = 'bullmq/';
 
-/** The namespace that has the queues' keys. `caller` is the name of the function that got the options. */
+/**
+ * Returns a client that is limited to the queues' key prefix. `caller` names the public function in the error for a
+ * missing `client`.
+ */
 export function storeOf(caller: string, options: AdapterOptions): QuorateClient {
   if (typeof options?.client?.transact !== 'function') {
     throw new TypeError(

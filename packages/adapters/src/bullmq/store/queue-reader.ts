@@ -7,7 +7,7 @@ const pageKeys = 10_000;
 
 export type StoredJob = { readonly content: JobRecord; readonly status: Status };
 
-/** Reads of one queue for one call, outside of a transaction. */
+/** Reads one queue outside a transaction. All its requests have the signal and timeout of one call of BullMQ. */
 export class QueueReader {
   readonly client: QuorateClient;
   readonly keys: QueueKeys;
@@ -44,7 +44,7 @@ export class QueueReader {
     return this.client.count(range, { revision, ...this.callOptions });
   }
 
-  /** Any number of keys at one revision. */
+  /** Reads the values of any number of keys at one revision. The value of a missing key is null. */
   async texts(keys: readonly string[]): Promise<(string | null)[]> {
     const entries = await this.client.getMany(keys, { chunked: true, ...this.callOptions });
     return entries.map((entry) => entry?.text() ?? null);
@@ -74,7 +74,7 @@ export class QueueReader {
   }
 }
 
-/** A job from the values of its two keys. Null if it is missing. */
+/** Parses a job from the values of its keys `job/ID` and `status/ID`. Returns null if the job does not exist. */
 export function storedJob(record: string | null, status: string | null): StoredJob | null {
   const content = fromJson<JobRecord>(record);
   return content && { content, status: convertStatus(fromJson<Status>(status) ?? content.initial) };

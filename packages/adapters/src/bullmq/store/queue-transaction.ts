@@ -1,59 +1,101 @@
 import type { QueueEvent, QueueKeys } from './layout.ts';
 
 /**
- * All that an operation can do. Reads see one snapshot, and the writes of this and earlier operations of the batch.
- * If the operation throws, its writes and events are discarded.
+ * The interface through which an operation reads and writes queues. Reads see one snapshot of the store, together with
+ * the writes of this operation and of earlier ones in its batch. If the operation throws, its writes and events are
+ * discarded.
  */
 export type QueueTransaction = {
   /** The time of this attempt, in milliseconds since 1970. */
   readonly now: number;
-  /** False if the commit is nearly full. An operation without a bound then ends its step. An empty commit always has room. */
+  /**
+   * False if the commit is nearly full. A bulk operation, such as `clean`, then stops and continues in another commit.
+   * An empty commit always has room.
+   */
   readonly hasRoom: boolean;
-  /** False once this operation has written so many bytes that optional work could make it too large for any commit. */
+  /**
+   * False once this operation has written so many bytes that optional work, such as fetching the next job, could exceed
+   * the size limit of a commit.
+   */
   readonly isSmall: boolean;
-  /** True if the commit keeps losing to other processes. Optional work that reads shared keys must then be left out. */
+  /**
+   * True if this batch keeps conflicting with other processes. The operation must then leave out optional work that
+   * reads keys which all workers change.
+   */
   readonly isStarving: boolean;
-  /** The commit fails and the operation runs again if another writer changes the key. */
+  /**
+   * Reads a key. If another writer changes the key before the commit, the commit fails and the operation runs again.
+   */
   get(key: string): Promise<string | null>;
-  /** Like `get`, but a large commit does not check the key, so the caller must guard it by another. */
+  /**
+   * Like `get`, but a large commit does not check this key. The caller must `get` another key that changes whenever
+   * this one does.
+   */
   peek(key: string): Promise<string | null>;
-  /** The first keys with a prefix, in order, from the key `from` on. The commit checks that part of the range. */
+  /**
+   * Returns the first `limit` keys with a prefix, starting at the key `from`. The commit fails if that part of the
+   * range changes.
+   */
   first(prefix: string, limit: number, from?: string): Promise<readonly string[]>;
-  /** Counts keys that are written with `create`. The count may be newer than the snapshot, and is not checked. */
+  /**
+   * Counts the keys with a prefix, including those that this batch has written with `create`. The count may be newer
+   * than the snapshot, and the commit does not check it.
+   */
   count(prefix: string): Promise<number>;
   put(key: string, value: string, ttlSeconds?: number): void;
   /** Puts a key that is known to be missing. Deleting it in the same commit then writes nothing. */
   create(key: string, value: string): void;
-  /** Spares the read of a key that is known to be missing. */
+  /** Declares that a key does not exist, so that a later `get` of it needs no request. */
   assumeMissing(key: string): void;
   delete(key: string): void;
-  /** Deletes any number of keys. The operation must not read or write them afterwards. */
+  /** Deletes all keys with a prefix, however many there are. The operation must not read or write them afterwards. */
   deleteAll(prefix: string): Promise<void>;
   emit(queue: QueueKeys, event: QueueEvent): void;
-  /** Runs one part of a cleanup. If the store is full and the part needs a put, discards the part and returns false. */
+  /**
+   * Runs one part of a removal, such as one job of `clean`. If the store is full and the part needs a put, discards the
+   * part's writes and resolves to false.
+   */
   tryPart(part: () => Promise<void>): Promise<boolean>;
 };
 
-/** Lets the operations of a batch load different jobs ahead. Returns how often the batch has asked with that name. */
+/**
+ * Returns 0, 1, 2 and so on for successive calls with the same name in one batch. So the second fetch of a batch can
+ * prefetch the second waiting job.
+ */
 export type NextRank = (name: string) => number;
 
-/** A change of queues, which is atomic. It may run several times, so it must have no other effect. */
+/** An atomic change of one or more queues. It runs again after a conflict, so it must have no effect outside `tx`. */
 export type QueueOperation<Result> = {
   run(tx: QueueTransaction): Promise<Result>;
-  /** Reads what `run` will probably read. The operations of a batch do this at once, and then run one after the other. */
+  /**
+   * Reads the keys that `run` will probably need. All operations of a batch prefetch in parallel, and then run one
+   * after the other.
+   */
   prefetch?(tx: QueueTransaction, nextRank: NextRank): Promise<unknown>;
-  /** About how many keys the operation reads. Default 2. With more than one transaction can check, it gets a large commit. */
+  /**
+   * About how many keys the operation reads. Default: 2. If that is more than `transact` can check, the operation gets
+   * a large commit.
+   */
   readonly expectedReads?: number;
-  /** How much of a batch the operation takes, of `batchWeightMax`. Default: `expectedReads`. */
+  /** The operation's share of a batch, whose limit is `batchWeightMax`. Default: `expectedReads`. */
   readonly weight?: number;
-  /** A full store refuses puts. An operation that frees space then commits without its events. */
+  /**
+   * Set this if the operation removes data. A full store refuses puts, so the operation then commits only its
+   * deletions, without events.
+   */
   readonly freesSpace?: boolean;
 };
 
-/** The weights of a batch add up to this at most. A transaction checks 128 reads, so that leaves room for unexpected ones. */
+/**
+ * The limit for the sum of a batch's weights. It is below the number of reads that `transact` can check, to leave room
+ * for unexpected reads.
+ */
 export const batchWeightMax = 100;
 
-/** The weight of an operation that goes on until its commit is full. Only operations without reads share its batch. */
+/**
+ * The weight of bulk operations, such as `clean`, that fill a whole commit. Only operations without reads can share
+ * their batch.
+ */
 export const bulkWeight = batchWeightMax;
 
 export function weightOf({ weight, expectedReads = 2 }: QueueOperation<unknown>): number {

@@ -1,5 +1,6 @@
-// Release 0.9.0 stores text and numbers as a program gives them, and `null` for `NaN` and `Infinity`. These functions
-// convert such values. They change their argument, which must be freshly parsed or built, because every claim calls them.
+// Release 0.9.0 stored options as the program gave them, such as numbers as text, and it stored `null` for `NaN` and
+// `Infinity`. These functions convert such values. They run at every fetch, so they change their argument in place. It
+// must be freshly parsed or built.
 import { nameOf, optionOf } from './given.ts';
 import type { Scheduler, Status } from './layout.ts';
 
@@ -13,7 +14,8 @@ export function convertStatus<Fields extends GivenFields>(stored: Fields): Field
   if (priority !== undefined) status.priority = optionOf(priority);
   if (schedulerId !== undefined) status.schedulerId = nameOf(schedulerId) ?? undefined;
   if (deduplicationId !== undefined) status.deduplicationId = nameOf(deduplicationId) ?? undefined;
-  // A `keepLogs` that was negative or a fraction has left lines before the start.
+  // In release 0.9.0, a `keepLogs` that was negative or a fraction could leave lines before `start`. Include those
+  // lines again.
   if (log !== undefined)
     status.log = { start: log.start > log.end ? 0 : Math.floor(log.start), end: log.end };
   return stored;
@@ -27,7 +29,10 @@ export function convertScheduler(stored: Scheduler): Scheduler {
   return stored;
 }
 
-/** A stored `null` means that an option is not given. */
+/**
+ * Deletes the fields that are `null`, also in nested objects, because a stored `null` means that an option is not
+ * given.
+ */
 export function dropNulls<Options extends object>(options: Options): Options {
   for (const name in options) {
     const value = options[name];

@@ -1,24 +1,37 @@
-// Reads of an index by position. The store reads only by key, so a read begins at a key whose position is known.
+// Reads pages of an index by position, as BullMQ's getters ask for them. The store can only read by key, so each read
+// starts at a key whose position is known: an end of the index, or the last key of the previous page.
 import { type KeyValue, type QuorateClient, QuorateError } from '@quorate/client';
 import { numberOf } from './given.ts';
 import type { QueueReader } from './queue-reader.ts';
 
-/** Reading fewer entries than this is cheaper than confirming a hint. */
+/**
+ * A hint is used only if it could save reading more than this many entries, because finding its position costs a
+ * request.
+ */
 const hintedEntriesMin = 200;
 const hintsMax = 256;
 
-/** Positions as Redis takes them: both ends count, and a negative one counts from the end. */
+/**
+ * A range of positions as Redis takes it: `start` and `end` are both included, and a negative position counts from the
+ * end.
+ */
 export type Ranks = { readonly start: number; readonly end: number; readonly isAscending: boolean };
 
 export const allRanks: Ranks = { start: 0, end: -1, isAscending: true };
 
-/** `position` is the number of entries before `key`. */
+/** A key at which a read can start. `position` is the number of entries before `key`. */
 type Anchor = { readonly key: Uint8Array; readonly position: number };
 
-/** The keys at which a client's latest pages have ended, by prefix, direction and the rank of the next page. */
+/**
+ * A *hint* is the last key of a page that the client has read recently, from which the next page can be read. Hints are
+ * stored by the next page's first position, its direction and its prefix.
+ */
 const hintsOf = new WeakMap<QuorateClient, Map<string, Uint8Array>>();
 
-/** Some of the entries with a prefix, in the order that `ranks` asks for, and the number of all. */
+/**
+ * Reads the page that `ranks` describes from the keys with a prefix. `count` is the number of all keys with that
+ * prefix.
+ */
 export async function slice(
   reader: QueueReader,
   prefix: string,
@@ -34,7 +47,7 @@ export async function slice(
   if (start >= end) return { entries: [], count };
   const [low, high] = ranks.isAscending ? [start, end] : [count - end, count - start];
   const costOf = ({ position }: Anchor): number => Math.max(high, position) - Math.min(low, position);
-  // Keys are UTF-8, where the byte 0xff does not occur.
+  // The byte 0xff never occurs in UTF-8, so `to` sorts after every key with the prefix.
   const [from, to] = [Buffer.from(prefix), Buffer.concat([Buffer.from(prefix), Buffer.of(0xff)])];
   const [first, last]: [Anchor, Anchor] = [
     { key: from, position: 0 },
@@ -46,7 +59,8 @@ export async function slice(
   const hintName = (rank: number): string => `${rank} ${ranks.isAscending} ${prefix}`;
   const hint = hints.get(hintName(start));
   if (hint !== undefined && costOf(anchor) - (high - low) > hintedEntriesMin) {
-    // The index may have changed in any way since the last page, so the position comes from a count.
+    // The index may have changed since the previous page, so count the keys before the hint to get its current
+    // position.
     const hinted = { key: hint, position: await reader.count({ from, to: hint }, revision) };
     if (costOf(hinted) < costOf(anchor)) anchor = hinted;
   }
@@ -69,7 +83,9 @@ export async function slice(
   return { entries, count };
 }
 
-/** The first position, and the one after the last. */
+/**
+ * Converts Redis' positions for a list of `count` entries. Returns the first position, and the position after the last.
+ */
 export function boundsOf({ start, end }: Pick<Ranks, 'start' | 'end'>, count: number): [number, number] {
   const [first, last] = [numberOf(start), numberOf(end)].map((rank) => (rank < 0 ? count + rank : rank)) as [
     number,

@@ -4,14 +4,20 @@ import { isTransient, pause, pauseAfter } from '../runner/outages.ts';
 import { eventCountIn, parseEvents } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 
-/** The most keys that are read at once to catch up. Each page costs the member a pass over all keys for events. */
+/**
+ * A reader that is behind reads this many event keys at once. Pages are large, because the member scans all event keys
+ * for each page.
+ */
 const pageKeys = 500;
 const deletionsMax = 2_000;
 
-/** An event as BullMQ wants it: its id, and its names and values in turn. */
+/** An event in the form of an entry of a Redis stream: its id, and a flat list of field names and values. */
 export type StreamEntry = [id: string, fields: string[]];
 
-/** The event with this index in the commit with this revision. An id has the form `REVISION-INDEX`. */
+/**
+ * Identifies an event by the revision of its commit, and its index within that commit. The event's id is
+ * `REVISION-INDEX`.
+ */
 type Position = { readonly revision: number; readonly index: number };
 
 function positionOf(id: string): Position {
@@ -25,17 +31,23 @@ function positionOf(id: string): Position {
 export class EventStream {
   readonly #reader: QueueReader;
   #batches: AsyncGenerator<StreamEntry[], void> | null = null;
-  /** The id from which `#batches` goes on. */
+  /** The id of the last delivered event, after which `#batches` continues. */
   #id = '';
-  /** Settles with the next batch. A read that has timed out leaves it to the next read. */
+  /**
+   * The pending request for the next events. If a `read` times out, the next `read` waits for the same request, so no
+   * event is lost.
+   */
   #next: { result: PromiseSettledResult<StreamEntry[] | void> | null; wake: AbortController } | null = null;
 
-  /** The reader's signal ends the stream. */
+  /** Aborting the reader's signal ends the stream. */
   constructor(reader: QueueReader) {
     this.#reader = reader;
   }
 
-  /** The events after `id`, where `$` means the revision `start`. Resolves to null after `timeoutMs`, unless that is 0. */
+  /**
+   * Resolves to the next events after `id`. The id `$` means after the revision `start`. Resolves to null after
+   * `timeoutMs`, where 0 means no timeout.
+   */
   async read(id: string, start: number, timeoutMs: number): Promise<StreamEntry[] | null> {
     if (this.#batches === null || id !== this.#id) {
       this.#batches = this.#follow(
@@ -67,7 +79,10 @@ export class EventStream {
     return next;
   }
 
-  /** With `isBehind`, begins with the stored keys, because the history would also have events that were trimmed. */
+  /**
+   * Yields the events after `start`. With `isBehind`, it first reads the stored event keys, and only then watches. A
+   * watch from an old revision would also deliver events that have been trimmed.
+   */
   async *#follow(start: Position, isBehind: boolean): AsyncGenerator<StreamEntry[], void> {
     const { client, keys, callOptions } = this.#reader;
     const { signal } = callOptions;
@@ -94,7 +109,7 @@ export class EventStream {
           const taken = take(page.items);
           if (taken.length > 0) yield taken;
           isBehind = page.more;
-          // This also goes back from a position that a restored store has not reached.
+          // Continue at the store's current revision. After a restore, that can be lower than the previous position.
           if (!isBehind) position = { revision: page.revision, index: Infinity };
         }
         const options = { startRevision: position.revision + 1, only: 'puts', signal } as const;

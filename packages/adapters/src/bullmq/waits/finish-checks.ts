@@ -9,9 +9,9 @@ const pendingMax = 100_000;
 export type FinishCheck = {
   readonly queue: QueueKeys;
   readonly id: string;
-  /** The earlier calls of the queue, whose writes the check must see. */
+  /** Resolves when the queue's earlier writes have settled. The check waits for this, so that it sees them. */
   readonly earlier: Promise<void> | undefined;
-  /** After this signal, the check no longer waits through an outage. */
+  /** Aborted when the backend closes. The check then rejects in an outage, instead of waiting for the store. */
   readonly closed: AbortSignal;
 };
 
@@ -25,8 +25,11 @@ export type FinishCheckAccess = {
 type Waiting = FinishCheck & PromiseWithResolvers<Status | null>;
 
 /**
- * Reads the statuses with which `waitUntilFinished` begins, through outages. The backend never learns that such a wait has
- * reached its `ttl`, so the reads that pile up in an outage are bounded, and only the first of them probes the store.
+ * Reads a job's status for `waitUntilFinished`, which begins by asking whether the job has finished already. The reads
+ * are retried through outages.
+ *
+ * BullMQ does not tell the backend when such a wait has reached its `ttl`, so reads pile up in an outage. Therefore
+ * their number is limited, and only the oldest is retried until the store answers.
  */
 export class FinishChecks {
   readonly #access: FinishCheckAccess;
@@ -39,7 +42,7 @@ export class FinishChecks {
     this.#access = access;
   }
 
-  /** Resolves to null if the job is missing. */
+  /** Resolves to the job's status, or to null if the job does not exist. */
   async status(check: FinishCheck): Promise<Status | null> {
     if (this.#pending >= pendingMax)
       throw new QuorateError(
@@ -76,7 +79,10 @@ export class FinishChecks {
     this.#isReading = this.#isInOutage = false;
   }
 
-  /** Settles the check, or resolves to the error of an outage. */
+  /**
+   * Reads one job's status, and settles its check. After a temporary error, it leaves the check waiting, and resolves
+   * to that error.
+   */
   async #read(check: Waiting): Promise<QuorateError | null> {
     try {
       check.resolve(

@@ -4,22 +4,26 @@ import { pause } from '../runner/outages.ts';
 import { digits, numberIn, parseMeta } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 
-/** `score` is the time at which the worker should claim a job, or 0 for now. */
+/**
+ * The marker that wakes a worker, as BullMQ gets it from Redis. `score` is the time at which the worker should fetch a
+ * job, or 0 for now.
+ */
 export type WakeUp = { readonly member: string; readonly score: number };
 
 const now: WakeUp = { member: '0', score: 0 };
 
 /**
- * Resolves when a claim may succeed, or to null after `timeoutMs`. The watches begin at the revision of one read that
- * has found nothing to do, so no change in between is missed.
+ * Resolves when a fetch may find a job, or to null after `timeoutMs`. It reads the queue once, and then watches from
+ * the revision of that read, so it misses no change in between.
  */
 export async function waitForJob(
   { client, keys, callOptions: { signal } }: QueueReader,
   timeoutMs: number,
 ): Promise<WakeUp | null> {
-  // The wait ends where the read's range ends, even if the process has blocked or the clock has jumped meanwhile.
+  // Fix the end of the wait now. The read below leaves out jobs that are due later, so the wait must not last longer,
+  // even if the process is blocked meanwhile.
   const endsAt = Date.now() + timeoutMs;
-  // The member counts all keys of a range, so leave out the jobs that are due after this wait.
+  // The member counts all keys in the range of a read, so leave out the delayed jobs that are due after this wait.
   const soon = {
     from: keys.index('delayed'),
     to: keys.index('delayed') + digits(endsAt + 1),
@@ -58,13 +62,15 @@ export async function waitForJob(
   };
   signal.throwIfAborted();
   signal.addEventListener('abort', end);
-  // With Redis, a test's fake timers end the wait, and so does real time.
+  // With Redis, both a test's fake timers and real time can end this wait. So use the global `setTimeout`, which tests
+  // fake, beside `pause`.
   const fakeable = setTimeout(end, waitMs);
   try {
     return await Promise.race([
       pause(waitMs, ending.signal).then(() => null),
       firstChange({ key: keys.meta }),
-      // A claim promotes due jobs even if it cannot take one.
+      // A paused or maxed queue still watches its delayed jobs, because a fetch promotes due jobs even if it cannot
+      // take one.
       firstChange({ prefix: isPaused || isMaxed ? keys.index('delayed') : keys.queued }, 'puts'),
       ...(isMaxed ? [firstChange({ prefix: keys.index('active') }, 'deletions')] : []),
     ]);
