@@ -2,6 +2,7 @@ import { OptionNames } from '@quorate/client/internal';
 import type { IQueueBackend } from 'bullmq';
 import { QuorateBackend } from './bullmq/backend.ts';
 import { FetchPause } from './bullmq/locks/fetch-pause.ts';
+import { timerMaxMs } from './bullmq/store/given.ts';
 import { storeOf } from './bullmq/store/prefix.ts';
 import { Queues } from './bullmq/queues.ts';
 import { adapterNames, type AdapterOptions, adapterSpellings } from './key-space.ts';
@@ -53,7 +54,7 @@ export function quorateBackend(options: QuorateBackendOptions): QuorateBackendFa
   const requestMs =
     timeoutMs === undefined
       ? null
-      : Math.min(Math.ceil(positiveNumber('timeoutMs', timeoutMs, 'milliseconds')), 2 ** 31 - 1);
+      : Math.min(Math.ceil(positiveNumber('timeoutMs', timeoutMs, 'milliseconds')), timerMaxMs);
   const timeouts = { totalMs: requestMs ?? 15_000, requestMs };
   const queues = new Queues(store, timeouts, FetchPause.of(client));
   return (name, settings, { blocking, withBlockingConnection } = {}) =>

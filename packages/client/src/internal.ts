@@ -8,4 +8,5 @@ export { lateTimerMs } from './clock.ts';
 export { guardKey } from './coordination/key-guard.ts';
 export * from './options/option-names.ts';
 export { withUnknownOutcome } from './quorate-error.ts';
+export { attemptsPerTurn } from './transact/cluster-turn.ts';
 export { formatEndpoint } from './transport/endpoint.ts';

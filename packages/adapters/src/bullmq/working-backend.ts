@@ -12,7 +12,7 @@ import { StalledCheck } from './locks/stalled-check.ts';
 import { waitForJob, type WakeUp } from './waits/wait-for-job.ts';
 import { waitBriefly, shutdownWaitMs, type TrackedCall } from './base-backend.ts';
 import { updateProgress } from './operations/changes.ts';
-import { type Fetcher, fetchJob, type Fetched } from './operations/fetch.ts';
+import { type Fetcher, fetchJob, type Fetched, promotionsMax } from './operations/fetch.ts';
 import {
   awaitChildren,
   delayJob,
@@ -29,14 +29,14 @@ import { connectionClosed, pause } from './runner/outages.ts';
 import { noToken, optionOf, textOf } from './store/given.ts';
 import type { Status } from './store/layout.ts';
 import { checkSize, cutFailure, cutStacktrace } from './store/limits.ts';
-import { type Keep, metricsMinutesOf, retentionOf } from './store/options.ts';
+import { type Keep, metricsMinutesOf, retentionOf, workerDefaults } from './store/options.ts';
 import type { QueueOperation } from './store/queue-transaction.ts';
 
 /**
  * Before a fetch chooses a job by its priority, it promotes the delayed jobs that are due. It spends at most this many
  * commits on that, which promote about as many jobs as Redis does. It then takes the best job so far.
  */
-const promotionStepsMax = 64;
+const promotionStepsMax = 1_024 / promotionsMax;
 /**
  * Returned by `moveToCompleted`, `moveToFailed` or `moveToDelayed` if it did not try to fetch the next job.
  *
@@ -175,7 +175,7 @@ export abstract class WorkingBackend extends ReadingBackend {
 
   async moveStalledJobsToWait(): Promise<string[]> {
     const { queues, queue } = this;
-    const { stalledInterval = 30_000, maxStalledCount = 1 } = this.settings;
+    const { stalledInterval = workerDefaults.stalledInterval, maxStalledCount = workerDefaults.maxStalledCount } = this.settings;
     this.#stalledCheck ??= new StalledCheck(
       {
         read: async (query) => queues.readInBackground(queue, query),

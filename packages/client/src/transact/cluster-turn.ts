@@ -18,7 +18,7 @@ import { toKeyText } from './key-text.ts';
 import type { KnownState } from './snapshot-reader.ts';
 
 /** The first attempt can conflict with a commit that was in flight before the members knew of the turn. */
-const attemptsPerTurn = 2;
+export const attemptsPerTurn = 2;
 /**
  * The share of `timeoutMs` for which one request waits for the turn. It is below one half, because a read keeps half of
  * its time for a retry at another endpoint.

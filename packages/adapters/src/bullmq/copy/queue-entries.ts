@@ -2,15 +2,15 @@
 import { ttlSecondsOf } from '../operations/deduplication.ts';
 import { optionOf } from '../store/given.ts';
 import type { Deduplication, Limiter, Metrics, Scheduler, Successor } from '../store/layout.ts';
-import { checkSize } from '../store/limits.ts';
+import { checkSize, commitMaxBytes } from '../store/limits.ts';
 import type { Entry, Reading } from './reading.ts';
 import { type Member, pairsOf } from './redis-queue.ts';
 
 /**
  * The size limit of a scheduler's job template. One commit writes the template twice, in the scheduler and in its next
- * job.
+ * job. 10 KiB of each half are left for the commit's other writes.
  */
-const templateMaxKiB = 690;
+const templateMaxKiB = commitMaxBytes / 1024 / 2 - 10;
 
 export async function* queueEntries(reading: Reading): AsyncGenerator<Entry[], void> {
   const { source } = reading;

@@ -1,9 +1,10 @@
-import { compare, type Operation, operation } from '@quorate/client';
+import { compare, type Operation, operation, transactionOperationsMax } from '@quorate/client';
 import type { Status } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 import { fromJson } from '../store/queue-transaction.ts';
 
-const commitJobsMax = 64;
+/** Each renewal is a nested transaction, whose operations count against the limit of the enclosing one too. */
+const commitJobsMax = transactionOperationsMax / 2;
 /** The most text that one commit of renewals writes, in UTF-16 code units. Each unit can take three bytes. */
 const commitMaxLength = 256 * 1024;
 

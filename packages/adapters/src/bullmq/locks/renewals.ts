@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { noToken } from '../store/given.ts';
+import { workerDefaults } from '../store/options.ts';
 import type { Conflicts } from '../runner/starvation.ts';
 import type { Renewal } from './renew-locks.ts';
 
@@ -18,19 +19,22 @@ const lateRenewalsMax = 3;
  * lock is then no longer renewed, so the job stalls and runs again.
  */
 const conflictingLockDurationsMax = 10;
+/** A commit needs several round trips, and takes about as long as this many renewals. */
+const renewalsPerCommit = 3;
+const commitsBetweenRenewals = 4;
 /**
  * Renewing a job's lock makes the worker's own pending commit for that job conflict. So a worker with slow renewals, as
- * in a process that computes, *stretches* its locks: they last this many times as long as a renewal takes.
+ * in a process that computes, *stretches* its locks: they last this many times as long as a renewal takes. A lock is
+ * renewed after half of its duration, so `commitsBetweenRenewals` commits then fit between two renewals.
  */
-const renewalsPerLock = 24;
+const renewalsPerLock = 2 * commitsBetweenRenewals * renewalsPerCommit;
 /** Locks are stretched only if a renewal takes at least this long. */
 const slowRenewalMs = 100;
-const defaultLockDurationMs = 30_000;
 /**
  * Locks are never stretched beyond BullMQ's default `lockDuration`, because a dead worker's jobs wait until their locks
  * expire.
  */
-const stretchedMaxMs = defaultLockDurationMs;
+const stretchedMaxMs = workerDefaults.lockDuration;
 
 /** Renews locks in the store, and resolves to whether the worker still holds each lock. */
 export type Renewer = { renew(renewals: readonly Renewal[]): Promise<boolean[]> };
@@ -103,7 +107,7 @@ export class Renewals {
   }
 
   get lockDuration(): number {
-    return this.#settings.lockDuration ?? defaultLockDurationMs;
+    return this.#settings.lockDuration ?? workerDefaults.lockDuration;
   }
 
   /** The duration of new and renewed locks. It is `lockDuration`, or longer while renewals are slow. */

@@ -6,7 +6,7 @@ import { promote } from './enqueue.ts';
 import { type Job, JobTable, toJobJson } from './job-table.ts';
 
 /** One operation promotes at most this many delayed jobs that are due. Later operations promote the rest. */
-const promotionsMax = 16;
+export const promotionsMax = 16;
 
 /** The token and the options of a worker that fetches a job. */
 export type Fetcher = {

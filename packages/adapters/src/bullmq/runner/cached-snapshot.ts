@@ -1,4 +1,5 @@
 import type { CallOptions, QuorateClient } from '@quorate/client';
+import { batchOperationsMax } from '../store/queue-transaction.ts';
 import { KeyReader } from './key-reader.ts';
 import { type KeySpan, spanOf } from './key-span.ts';
 import type { RangeBounds } from './range-bounds.ts';
@@ -10,8 +11,8 @@ import type { Snapshot } from './snapshots.ts';
  * The *head* of an index is the cached list of its first keys. The head is read again when it has too few keys for a
  * full batch.
  */
-const headKeysMin = 64;
-const headKeysMax = 192;
+const headKeysMin = batchOperationsMax + 1;
+const headKeysMax = 3 * headKeysMin;
 
 /**
  * Thrown if an operation needs more keys of an index than the cache has. The batch then runs again without the cache.

@@ -17,9 +17,7 @@ import type { RangeBounds } from './range-bounds.ts';
 import type { ReadCache } from './read-cache.ts';
 import { RevisionSnapshot, type Snapshot, TransactSnapshot } from './snapshots.ts';
 import type { Starvation } from './starvation.ts';
-import { askForTurn, transactInTurn } from './turns.ts';
-
-const largeAttemptsMax = 100;
+import { askForTurn, commitAttemptsMax, transactInTurn } from './turns.ts';
 
 /**
  * One attempt to commit a batch. `outcomes` has the results of the operations that fit, which are valid only if the
@@ -217,7 +215,7 @@ async function commitLarge(batch: Batch): Promise<Attempt> {
   const { queue } = batch;
   let writes: readonly Write[] = [];
   dropCache(batch, 'unchecked');
-  for (let attempts = 0; attempts < largeAttemptsMax; attempts += 1) {
+  for (let attempts = 0; attempts < commitAttemptsMax; attempts += 1) {
     const committed = await transactInTurn(
       batch,
       async (tx) => {

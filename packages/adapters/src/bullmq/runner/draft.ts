@@ -10,7 +10,7 @@ import type { Snapshot } from './snapshots.ts';
  * Bulk operations, such as `clean`, take another job only while the commit has at most this many reads and writes, so
  * that the job still fits.
  */
-const stepMax = 96;
+const stepMax = (transactionOperationsMax * 3) / 4;
 /**
  * An operation that has written fewer bytes than this still has room to rewrite two job statuses of the largest size.
  */

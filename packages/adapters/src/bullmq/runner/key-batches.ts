@@ -1,7 +1,7 @@
 import type { QueueReader } from '../store/queue-reader.ts';
 
 /** One request reads at most eight jobs, because each can be larger than 1 MiB. A job has two keys. */
-const batchKeysMax = 16;
+const batchKeysMax = 8 * 2;
 /**
  * A value longer than this counts as several reads in `ReadGate`, because a member refuses large reads if too many are
  * pending.

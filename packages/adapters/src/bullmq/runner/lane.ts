@@ -2,14 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type QuorateClient, QuorateError } from '@quorate/client';
 import { SendQueue } from '@quorate/client/internal';
 import type { QueueKeys } from '../store/layout.ts';
-import { batchWeightMax, type QueueOperation, weightOf } from '../store/queue-transaction.ts';
+import { batchOperationsMax, batchWeightMax, type QueueOperation, weightOf } from '../store/queue-transaction.ts';
 import { type Attempt, type Batch, commitBatch, type LaneMemory } from './commit.ts';
 import { isTransient, pauseAfter, type ProducerTimeouts, throughOutages, withinTime } from './outages.ts';
 import { hasCommitted } from './receipts.ts';
 import { type Conflicts, Starvation } from './starvation.ts';
 
-/** A batch takes no more operations than could fit into one transaction. */
-const batchOperationsMax = 63;
 const pendingMax = 250_000;
 
 export type LaneOptions = {

@@ -1,8 +1,10 @@
+import { attemptsPerLostTurn } from './turns.ts';
+
 /**
  * A call starves only after it has lost its first attempt and the attempts of a whole turn. Waiting long for a turn is
  * not enough.
  */
-const starvingConflictsMin = 3;
+const starvingConflictsMin = attemptsPerLostTurn;
 /**
  * The lost attempts must also have taken this long together, so that a quick process does not starve in a short burst
  * of conflicts.

@@ -1,16 +1,22 @@
 // Makes the processes that write one queue take turns, so that none conflicts for ever. Decision 0033 explains turns.
-import { type CallOptions, type QuorateClient, QuorateError, type Tx } from '@quorate/client';
+import { type CallOptions, type QuorateClient, QuorateError, transactionOperationsMax, type Tx } from '@quorate/client';
+import { attemptsPerTurn } from '@quorate/client/internal';
 import { parseMeta, type QueueKeys, queueOf } from '../store/layout.ts';
 import type { Write } from './draft.ts';
 
+const spareComparisons = 8;
 /**
  * The most queues in which one transaction asks for a turn. Each takes two comparisons, and a few comparisons are kept
  * spare.
  */
-const queuesMax = 60;
-/** A round has three turns, and all rounds together have about the 100 attempts of a plain `transact`. */
-const attemptsPerRound = 9;
-const roundsMax = 12;
+const queuesMax = (transactionOperationsMax - spareComparisons) / 2;
+/** A commit gives up after about this many conflicts, as `transact` does by default. */
+export const commitAttemptsMax = 100;
+/** A transaction has lost a turn after this many conflicts: the one that queues it, and both attempts of its turn. */
+export const attemptsPerLostTurn: number = 1 + attemptsPerTurn;
+const turnsPerRound = 3;
+const attemptsPerRound = turnsPerRound * attemptsPerLostTurn;
+const roundsMax = Math.ceil(commitAttemptsMax / attemptsPerRound);
 
 type Source = {
   readonly client: QuorateClient;

@@ -11,7 +11,7 @@ export const noLimit = Number.MAX_SAFE_INTEGER;
 export const noToken = '0';
 
 /** The longest delay of a timer. Node.js fires a timer with a longer delay at once. */
-const timerMaxMs = 2 ** 31 - 1;
+export const timerMaxMs: number = 2 ** 31 - 1;
 
 /**
  * Converts a numeric argument that may be text. `NaN` is kept, because a default such as 0 could make a call remove

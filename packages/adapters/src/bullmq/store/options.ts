@@ -22,7 +22,7 @@ const limits: ReadonlySet<string> = new Set(
  * BullMQ's defaults for a worker. BullMQ applies them before it calls the backend's factory, but an option of `NaN` or
  * `null` overwrites them, so the backend restores them.
  */
-const workerDefaults = {
+export const workerDefaults = {
   lockDuration: 30_000,
   maximumRateLimitDelay: 30_000,
   runRetryDelay: 15_000,

@@ -1,3 +1,4 @@
+import { transactionOperationsMax } from '@quorate/client';
 import type { QueueEvent, QueueKeys } from './layout.ts';
 
 /**
@@ -86,19 +87,25 @@ export type QueueOperation<Result> = {
   readonly freesSpace?: boolean;
 };
 
+const defaultExpectedReads = 2;
+const unexpectedReadsMax = 28;
+
 /**
  * The limit for the sum of a batch's weights. It is below the number of reads that `transact` can check, to leave room
  * for unexpected reads.
  */
-export const batchWeightMax = 100;
+export const batchWeightMax: number = transactionOperationsMax - unexpectedReadsMax;
+
+/** The most operations of a batch. With their default reads and one read of `meta`, that many fill a transaction. */
+export const batchOperationsMax: number = Math.floor((transactionOperationsMax - 1) / defaultExpectedReads);
 
 /**
  * The weight of bulk operations, such as `clean`, that fill a whole commit. Only operations without reads can share
  * their batch.
  */
-export const bulkWeight = batchWeightMax;
+export const bulkWeight: number = batchWeightMax;
 
-export function weightOf({ weight, expectedReads = 2 }: QueueOperation<unknown>): number {
+export function weightOf({ weight, expectedReads = defaultExpectedReads }: QueueOperation<unknown>): number {
   return weight ?? expectedReads;
 }
 

@@ -1,6 +1,7 @@
 import { type KeyValue, operation, QuorateError } from '@quorate/client';
 import { nested } from '../runner/checked-commit.ts';
 import { isTransient, pause, pauseAfter } from '../runner/outages.ts';
+import { timerMaxMs } from '../store/given.ts';
 import { eventCountIn, parseEvents } from '../store/layout.ts';
 import type { QueueReader } from '../store/queue-reader.ts';
 
@@ -57,7 +58,7 @@ export class EventStream {
       [this.#id, this.#next] = [id, null];
     }
     const next = (this.#next ??= this.#request(this.#batches));
-    if (next.result === null) await pause(timeoutMs > 0 ? timeoutMs : 2 ** 31 - 1, next.wake.signal);
+    if (next.result === null) await pause(timeoutMs > 0 ? timeoutMs : timerMaxMs, next.wake.signal);
     const { result } = next;
     if (result === null) return null;
     this.#next = null;
