@@ -21,10 +21,10 @@ function startWorker(
 ) {
   const program = SimulatedProgram.start(cluster, name);
   const worker = program.worker('q', processor, options);
-  const seen = { active: [] as unknown[], ended: [] as unknown[], stalled: [] as string[], drained: 0 };
+  const seen = { active: [] as unknown[], finished: [] as unknown[], stalled: [] as string[], drained: 0 };
   worker.on('active', ({ id }) => seen.active.push(id));
-  worker.on('completed', ({ id }) => seen.ended.push(id));
-  worker.on('failed', (job) => seen.ended.push(job?.id));
+  worker.on('completed', ({ id }) => seen.finished.push(id));
+  worker.on('failed', (job) => seen.finished.push(job?.id));
   worker.on('stalled', (id) => seen.stalled.push(id));
   worker.on('drained', () => (seen.drained += 1));
   return { program, process: program.process, worker, seen };
@@ -56,7 +56,7 @@ describe('a living BullMQ worker', () => {
         await cluster.advance(6_000);
         slow.delay(holder.process, 50);
         void holder.program.run(async () => holder.worker.run());
-        await cluster.until(() => holder.seen.ended.length === 100 || stalled.length > 0);
+        await cluster.until(() => holder.seen.finished.length === 100 || stalled.length > 0);
         assert.deepEqual([stalled, holder.seen.active.length, holder.program.errors], [[], 100, []]);
       });
     });
@@ -72,15 +72,15 @@ describe('a living BullMQ worker', () => {
         if (job.name === 'flood')
           flood = Promise.all(Array.from({ length: 10_000 }, async () => job.updateProgress(1)));
         await sleep(100);
-        if (job.name !== 'ending') await flood;
+        if (job.name !== 'finishing') await flood;
       };
       const holder = startWorker(cluster, 'holder', processor, { ...shortLocks, concurrency: 3 });
       await cluster.advance(6_000);
       slow.delay(holder.process, 50);
       await call(async (queue) =>
-        queue.addBulk(['flood', 'running', 'ending'].flatMap((name) => jobsOf(1, {}, name))),
+        queue.addBulk(['flood', 'running', 'finishing'].flatMap((name) => jobsOf(1, {}, name))),
       );
-      await cluster.until(() => holder.seen.ended.length === 3 || stalled.length > 0);
+      await cluster.until(() => holder.seen.finished.length === 3 || stalled.length > 0);
       assert.deepEqual([stalled, holder.program.errors], [[], []]);
     });
   });
@@ -97,7 +97,7 @@ describe('a living BullMQ worker', () => {
             .sleep(index / 4)
             .then(async () => worker.extendJobLocks([job.id ?? ''], ['token'], 30_000));
           const completing = job.moveToCompleted('', 'token', false).then(() => 'completed');
-          // A renewal that begins after the completion has ended finds no lock, as with Redis.
+          // A renewal that begins after the completion has committed finds no lock, as with Redis.
           const first = await Promise.race([completing, cluster.clock.sleep(index / 4)]);
           assert.deepEqual(await renewing, first === 'completed' ? [job.id] : []);
           await completing;
@@ -108,7 +108,7 @@ describe('a living BullMQ worker', () => {
 });
 
 describe('a BullMQ worker whose round trips take a second', () => {
-  /** The slow worker ends five jobs beside a quick worker and a producer, which go on until the test ends. */
+  /** Lets a slow worker finish five jobs while a quick worker and a producer keep using the queue. */
   async function race(
     cluster: TestCluster,
     slow: SlowProcesses,
@@ -138,7 +138,7 @@ describe('a BullMQ worker whose round trips take a second', () => {
       const slow = new SlowProcesses(context);
       await withTestCluster({}, async (cluster) => {
         const { holder, quick } = await race(cluster, slow, { removeOnComplete }, { lockDuration: 8_000 });
-        await cluster.until(() => holder.seen.ended.length === 5 || quick.seen.stalled.length > 0, {
+        await cluster.until(() => holder.seen.finished.length === 5 || quick.seen.stalled.length > 0, {
           withinMs: 180_000,
         });
         assert.deepEqual([quick.seen.stalled, holder.program.errors, holder.seen.drained], [[], [], 0]);
@@ -155,8 +155,8 @@ describe('a BullMQ worker whose round trips take a second', () => {
       const { process, seen } = startWorker(cluster, 'slow', async (job) => job.updateProgress(1), options);
       await cluster.until(() => seen.active.length > 0);
       slow.delay(process, 1_000);
-      await cluster.until(() => seen.ended.length === 50, { withinMs: 120_000 });
-      // A claim, a progress and a completion write a job's status. Any further version is a renewal.
+      await cluster.until(() => seen.finished.length === 50, { withinMs: 120_000 });
+      // A fetch, a progress and a completion write a job's status. Any further version is a renewal.
       assert.equal((await cluster.client.get(`${root}status/50`))?.version, 3);
     });
   });
@@ -166,17 +166,17 @@ describe('a BullMQ worker whose round trips take a second', () => {
     await withTestCluster({}, async (cluster) => {
       const { holder, quick, call } = await race(cluster, slow, {}, { removeOnComplete: { count: 2 } });
       delete quick.worker.opts.removeOnComplete;
-      await cluster.until(() => holder.seen.ended.length === 5, { withinMs: 180_000 });
+      await cluster.until(() => holder.seen.finished.length === 5, { withinMs: 180_000 });
       // No later completion may apply the retention.
       holder.program.run(() => void holder.worker.pause(true));
       cluster.kill('quick');
       await call(async (queue) => queue.pause());
       await cluster.until(async () => (await call(async (queue) => queue.getCompletedCount())) === 2);
-      assert.equal(holder.seen.ended.length, 5);
+      assert.equal(holder.seen.finished.length, 5);
     });
   });
 
-  it('lets a job stall whose end has conflicted for ten times lockDuration', async (context) => {
+  it('lets a job stall whose completion has conflicted for ten times lockDuration', async (context) => {
     const slow = new SlowProcesses(context);
     await withTestCluster({}, async (cluster) => {
       const { call } = await startProducer(cluster);
@@ -186,7 +186,7 @@ describe('a BullMQ worker whose round trips take a second', () => {
       const { process, seen } = startWorker(cluster, 'slow', async () => sleep(1_000), options);
       await cluster.until(() => seen.active.length > 0);
       slow.delay(process, 1_000);
-      // These writes take no turns, so the end loses every attempt.
+      // These writes take no turns, so the completion loses every attempt.
       const loseFor = async (seconds: number): Promise<void> => {
         for (let step = 0; step < 2 * seconds && stalled.length === 0; step += 1) {
           const metrics = { count: step, previousCount: 0, previousTime: 0, end: 0, length: 0 };
@@ -195,7 +195,7 @@ describe('a BullMQ worker whose round trips take a second', () => {
         }
       };
       await loseFor(120);
-      assert.deepEqual([stalled, seen.ended], [[], []]);
+      assert.deepEqual([stalled, seen.finished], [[], []]);
       await loseFor(90);
       assert.deepEqual(stalled, ['1']);
     });
@@ -219,7 +219,7 @@ describe('a BullMQ job that its program has abandoned', () => {
   });
 
   for (const backlog of [0, 2_000]) {
-    it(`stalls while other loops of its worker claim without a pause, with a backlog of ${backlog}`, async (context) => {
+    it(`stalls while other loops of its worker fetch without a pause, with a backlog of ${backlog}`, async (context) => {
       const slow = new SlowProcesses(context);
       await withTestCluster({}, async (cluster) => {
         const { call } = await startProducer(cluster);
@@ -240,7 +240,7 @@ describe('a BullMQ job that its program has abandoned', () => {
     });
   }
 
-  it('stalls if its worker only claims jobs, which a queue then completes', async (context) => {
+  it('stalls if its worker only fetches jobs, which a queue then completes', async (context) => {
     const slow = new SlowProcesses(context);
     await withTestCluster({}, async (cluster) => {
       const { call } = await startProducer(cluster);
@@ -262,7 +262,7 @@ describe('a BullMQ job that its program has abandoned', () => {
     });
   });
 
-  it('is not renewed during further claims if the worker has skipLockRenewal', async (context) => {
+  it('is not renewed during further fetches if the worker has skipLockRenewal', async (context) => {
     const slow = new SlowProcesses(context);
     await withTestCluster({}, async (cluster) => {
       const { call } = await startProducer(cluster);
@@ -278,7 +278,7 @@ describe('a BullMQ job that its program has abandoned', () => {
 });
 
 describe("the check for a dead BullMQ worker's jobs", () => {
-  /** Adds jobs, of which a worker claims the first and dies. */
+  /** Adds jobs, of which a worker fetches the first before it is killed. */
   async function leaveJob(cluster: TestCluster, count: number): Promise<SimulatedProgram> {
     const { call, program } = await startProducer(cluster);
     await call(async (queue) => queue.addBulk(jobsOf(count)));
@@ -305,7 +305,7 @@ describe("the check for a dead BullMQ worker's jobs", () => {
     });
   });
 
-  it('stops pausing claims when its process stops blocking', async (context) => {
+  it('stops pausing fetches when its process stops blocking', async (context) => {
     const slow = new SlowProcesses(context);
     await withTestCluster({}, async (cluster) => {
       await leaveJob(cluster, 400);
@@ -315,11 +315,11 @@ describe("the check for a dead BullMQ worker's jobs", () => {
         await slow.block(process, blockMs);
       }
       await cluster.until(() => seen.stalled.length > 0);
-      assert.ok(seen.ended.length > 200, `${seen.ended.length} jobs have run during the check`);
+      assert.ok(seen.finished.length > 200, `${seen.finished.length} jobs have run during the check`);
     });
   });
 
-  it('asks for no pause because of the late ends of its own worker', async (context) => {
+  it('requests no fetch pause because its own worker finishes jobs late', async (context) => {
     const slow = new SlowProcesses(context);
     const pauses = context.mock.method(FetchPause.prototype, 'wait');
     await withTestCluster({}, async (cluster) => {
@@ -327,12 +327,12 @@ describe("the check for a dead BullMQ worker's jobs", () => {
       await call(async (queue) => queue.addBulk(jobsOf(100)));
       const compute: Processor = async () => slow.block(process, 2_000);
       const { process, seen } = startWorker(cluster, 'living', compute, { ...shortLocks, concurrency: 5 });
-      await cluster.until(() => seen.ended.length === 100, { withinMs: 900_000 });
+      await cluster.until(() => seen.finished.length === 100, { withinMs: 900_000 });
       assert.deepEqual([pauses.mock.callCount(), seen.stalled], [0, []]);
     });
   });
 
-  it('takes no job whose claim has run out while the host was blocked', async (context) => {
+  it('takes no job whose lock has expired while the host was blocked', async (context) => {
     const slow = new SlowProcesses(context);
     for (const beforeMs of [4_700, 4_850]) {
       await withTestCluster({ members: 1 }, async (cluster) => {
@@ -364,7 +364,7 @@ describe("the check for a dead BullMQ worker's jobs", () => {
         const { process, seen } = startWorker(cluster, 'living', async () => slow.block(process, computeMs), {
           stalledInterval: 2_000,
         });
-        await cluster.until(() => seen.stalled.length > 0 || seen.ended.length > 25, { withinMs: 900_000 });
+        await cluster.until(() => seen.stalled.length > 0 || seen.finished.length > 25, { withinMs: 900_000 });
         assert.deepEqual(seen.stalled, ['1']);
       });
     });
@@ -381,7 +381,7 @@ describe("the check for a dead BullMQ worker's jobs", () => {
         const holder = startWorker(cluster, 'holder', async () => sleep(200_000), shortLocks);
         const stalled = startChecker(cluster);
         await cluster.advance(1_000);
-        while (holder.seen.ended.length + stalled.length === 0) {
+        while (holder.seen.finished.length + stalled.length === 0) {
           await slow.block(host, blockMs);
           await cluster.advance(2);
         }
@@ -405,7 +405,7 @@ describe('the event drained', () => {
         await call(async (queue) => queue.addBulk([...jobsOf(1, {}, 'first'), ...jobsOf(count, opts)]));
         const processor: Processor = async (job) => sleep(job.name === 'first' ? 1_000 : 0, 'x'.repeat(size));
         const { seen } = startWorker(cluster, 'worker', processor);
-        await cluster.until(() => seen.ended.length === count + 1);
+        await cluster.until(() => seen.finished.length === count + 1);
         await cluster.advance(1_000);
         assert.deepEqual([seen.drained, drained], [1, 1]);
       });

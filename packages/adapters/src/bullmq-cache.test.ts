@@ -15,7 +15,7 @@ const client = await startMember('shop/');
 const options = { connection: {}, lockDuration: 3_600_000 };
 const factory = () => quorateBackend({ client, timeoutMs: 600_000 });
 
-/** A worker whose next commit goes by its cache, and a queue object with lanes of its own. */
+/** Makes a worker whose next commit uses its cache, and a `Queue` that does not share that cache. */
 async function warmWorker(context: TestContext, { count = 100, priority = 0 } = {}) {
   const name = `queue-${randomUUID()}`;
   const queue = new Queue(name, options, factory());
@@ -23,46 +23,46 @@ async function warmWorker(context: TestContext, { count = 100, priority = 0 } = 
   context.after(async () => Promise.all([queue.close(), worker.close()]));
   const opts = { removeOnComplete: true, removeOnFail: 5, priority };
   await queue.addBulk(Array.from({ length: count }, () => ({ name: 'job', data: 'first', opts })));
-  const claim = async () => worker.getNextJob('token', { block: false });
+  const fetchJob = async () => worker.getNextJob('token', { block: false });
   const transact = context.mock.method(QuorateClient.prototype, 'transact');
-  let held = await claim();
+  let held = await fetchJob();
   for (let cached = 0; cached < 3; ) {
     const before = transact.mock.callCount();
     await held.moveToCompleted('', 'token', false);
-    held = await claim();
+    held = await fetchJob();
     cached = transact.mock.callCount() === before ? cached + 1 : 0;
   }
-  return { name, queue, claim, held, nextId: String(Number(held.id) + 1), transact };
+  return { name, queue, fetchJob, held, nextId: String(Number(held.id) + 1), transact };
 }
 
-test('a cached claim sees a job that was added at the front', async (context) => {
-  const { queue, claim } = await warmWorker(context);
+test('a fetch from the cache sees a job that was added at the front', async (context) => {
+  const { queue, fetchJob } = await warmWorker(context);
   await queue.add('urgent', {}, { lifo: true });
-  assert.equal((await claim()).name, 'urgent');
+  assert.equal((await fetchJob()).name, 'urgent');
 });
 
-test('a cached claim sees a job in an index that was empty', async (context) => {
-  const { queue, claim } = await warmWorker(context, { priority: 5 });
+test('a fetch from the cache sees a job in an index that was empty', async (context) => {
+  const { queue, fetchJob } = await warmWorker(context, { priority: 5 });
   await queue.add('urgent', {});
-  assert.equal((await claim()).name, 'urgent');
+  assert.equal((await fetchJob()).name, 'urgent');
 });
 
-test('a cached claim sees that a job was removed or changed after it was read ahead', async (context) => {
+test('a fetch from the cache sees that a job was removed or changed after it was read ahead', async (context) => {
   const removed = await warmWorker(context);
   await removed.queue.remove(removed.nextId);
-  assert.equal(Number((await removed.claim()).id), Number(removed.nextId) + 1);
+  assert.equal(Number((await removed.fetchJob()).id), Number(removed.nextId) + 1);
   const changed = await warmWorker(context);
   await ((await changed.queue.getJob(changed.nextId)) as Job).updateData('second');
-  assert.equal((await changed.claim()).data, 'second');
+  assert.equal((await changed.fetchJob()).data, 'second');
 });
 
-test('a cached claim sees a pause, and a cached answer without a write is not trusted', async (context) => {
-  const { queue, claim, held } = await warmWorker(context);
+test('a fetch from the cache sees a paused queue, and a cached answer without a write is not trusted', async (context) => {
+  const { queue, fetchJob, held } = await warmWorker(context);
   await queue.pause();
-  assert.equal(await claim(), undefined);
+  assert.equal(await fetchJob(), undefined);
   for (let count = 0; count < 10; count += 1) await held.updateProgress(count);
   await queue.resume();
-  assert.notEqual(await claim(), undefined);
+  assert.notEqual(await fetchJob(), undefined);
 });
 
 test('a worker cannot complete a job from its cache that it has lost', async (context) => {
@@ -72,9 +72,9 @@ test('a worker cannot complete a job from its cache that it has lost', async (co
 });
 
 test('a lone worker keeps the order of a long queue, and seldom needs transact', async (context) => {
-  const { claim, nextId, transact } = await warmWorker(context, { count: 900 });
+  const { fetchJob, nextId, transact } = await warmWorker(context, { count: 900 });
   const before = transact.mock.callCount();
-  for (let id = Number(nextId); id <= 900; id += 1) assert.equal((await claim()).id, String(id));
+  for (let id = Number(nextId); id <= 900; id += 1) assert.equal((await fetchJob()).id, String(id));
   assert.ok(transact.mock.callCount() - before < 90, `${transact.mock.callCount() - before} calls`);
 });
 
@@ -87,13 +87,13 @@ test('producers with outdated caches hand out no id twice', async (context) => {
 });
 
 test('a worker that runs flat out from its cache lets a second one in', async (context) => {
-  const { name, claim } = await warmWorker(context);
+  const { name, fetchJob } = await warmWorker(context);
   const second = new Worker(name, null, options, factory());
   context.after(async () => second.close());
   const done = { rounds: 0, taken: 0 };
   const runFirst = async () => {
     for (; done.taken < 20 && done.rounds < 20_000; done.rounds += 1)
-      await (await claim()).moveToWait('token');
+      await (await fetchJob()).moveToWait('token');
   };
   const runSecond = async () => {
     for (; done.taken < 20; done.taken += 1) await second.getNextJob('token', { block: false });
@@ -103,11 +103,11 @@ test('a worker that runs flat out from its cache lets a second one in', async (c
 });
 
 test('a retention from the cache keeps its number of jobs if others are removed while it counts', async (context) => {
-  const { queue, claim, held, transact } = await warmWorker(context);
+  const { queue, fetchJob, held, transact } = await warmWorker(context);
   let job = held;
   const failNext = async () => {
     await job.moveToFailed(new Error('failed'), 'token', false);
-    job = await claim();
+    job = await fetchJob();
   };
   for (let count = 0; count < 5; count += 1) await failNext();
   for (const before = transact.mock.callCount(); transact.mock.callCount() === before; )
@@ -127,12 +127,12 @@ test('a retention from the cache keeps its number of jobs if others are removed 
 });
 
 test('a worker reads large jobs about once, also if they report their progress', async (context) => {
-  const { queue, claim, held } = await warmWorker(context, { count: 10 });
+  const { queue, fetchJob, held } = await warmWorker(context, { count: 10 });
   await queue.drain();
   const [count, data] = [20, 'x'.repeat(200_000)];
   for (let added = 0; added < count; added += 1) await queue.add('large', data);
   const getMany = context.mock.method(QuorateClient.prototype, 'getMany');
-  for (let job = held; job !== undefined; job = await claim())
+  for (let job = held; job !== undefined; job = await fetchJob())
     for (let progress = 0; progress < 10; progress += 1) await job.updateProgress(progress);
   const entries = (await Promise.all(getMany.mock.calls.map(async (call) => call.result))).flat();
   const reads = entries.filter((entry) => entry?.value.length > data.length).length;
@@ -158,12 +158,12 @@ test('a worker with a cache sees the jobs that a restore brings back', async (co
   });
   await queue.addBulk(Array.from({ length: 150 }, () => ({ name: 'job', data: {} })));
   await member.saveBackup(file);
-  const claim = async () => (await worker.getNextJob('token', { block: false })).id;
+  const fetchJob = async () => (await worker.getNextJob('token', { block: false })).id;
   const transact = context.mock.method(QuorateClient.prototype, 'transact');
-  // After so many commits from the cache, the first one after the restore goes by `transact`, and keeps the cache.
+  // After 16 commits from the cache, the first commit after the restore uses `transact`, and keeps the stale cache.
   for (let cached = 0; cached < 16; ) {
     const before = transact.mock.callCount();
-    await claim();
+    await fetchJob();
     cached = transact.mock.callCount() === before ? cached + 1 : 0;
   }
   const restored = { dataDir: join(folder, 'new'), engine, listenClientUrls: member.clientUrls };
@@ -171,5 +171,5 @@ test('a worker with a cache sees the jobs that a restore brings back', async (co
   await restoreMember(restored, { file, bumpRevision: 1_000_000 });
   member = await openMember(restored);
   assert.equal(await queue.getWaitingCount(), 150);
-  for (let id = 1; id <= 30; id += 1) assert.equal(await claim(), String(id));
+  for (let id = 1; id <= 30; id += 1) assert.equal(await fetchJob(), String(id));
 });

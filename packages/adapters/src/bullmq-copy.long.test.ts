@@ -115,7 +115,7 @@ test('queues that BullMQ 5 has written look and run the same after a copy', { sk
   assert.deepEqual(onQuorate?.runs, ['own id', 'left', 'next', 'urgent', 'slow', 'parent']);
 });
 
-test('an active job without a lock goes first, and keeps the job that waits for its end', {
+test('an active job without a lock goes first, and keeps the job that keepLastIfActive holds back', {
   skip,
 }, async (t) => {
   const { redis, source, target, copy } = await setUp(t);
@@ -331,7 +331,7 @@ test('abandonCopy empties a closed queue, and refuses any other', { skip }, asyn
   assert.equal(await target.queue('mail').count(), 1);
 });
 
-/** A view of a source whose reads go through `around`. */
+/** Wraps a source queue, so that each of its reads from Redis goes through `around`. */
 function intercepting(queue: Queue, around: (read: () => Promise<unknown>) => Promise<unknown>): Queue {
   const client = queue.getBackend().client.then((redis) => ({
     defineCommand: redis.defineCommand.bind(redis),

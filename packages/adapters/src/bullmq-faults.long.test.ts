@@ -19,7 +19,7 @@ import { type SimulatedJob, SimulatedProgram } from './testing/simulated-program
 
 const shortLocks = { lockDuration: 2_000, stalledInterval: 1_000 };
 
-/** Starts a worker whose jobs run until the test ends them. */
+/** Starts a worker whose jobs run until the test resolves or rejects them. */
 function startWorker(cluster: TestCluster, name: string, options: Partial<WorkerOptions> = {}) {
   const program = SimulatedProgram.start(cluster, name);
   const started: (PromiseWithResolvers<unknown> & { readonly job: SimulatedJob })[] = [];
@@ -49,7 +49,7 @@ function summaryOf(job: SimulatedJob | undefined): object {
 const firstAttempt = { returnvalue: 'done', attemptsMade: 1, attemptsStarted: 1, stalledCounter: 0 };
 
 describe('BullMQ under random faults', () => {
-  it('ends every job once, keeps flows whole and limits unbroken, and delivers each event once', async (context) => {
+  it('finishes every job once, keeps flows whole and limits unbroken, and delivers each event once', async (context) => {
     const seed = Number(process.env['QUORATE_BULLMQ_SEED'] ?? 1);
     const runs = Number(process.env['QUORATE_BULLMQ_SEEDS'] ?? 2);
     const total = new Map<string, number>();
@@ -102,7 +102,7 @@ describe('a BullMQ worker in an outage', () => {
       await cluster.advance(20_000);
       cluster.heal();
       cluster.partition('holder');
-      // A check for stalled jobs writes this key when it has found an overdue claim.
+      // A check for stalled jobs writes this key when it has found an expired lock.
       await ended(
         cluster,
         atCommit(cluster, `${root}meta`, () => undefined),
@@ -135,13 +135,13 @@ describe('a BullMQ worker in an outage', () => {
     });
   });
 
-  for (const commit of ['claim', 'renewal'] as const) {
+  for (const commit of ['fetch', 'renewal'] as const) {
     it(`keeps a job whose ${commit} is answered only after the outage`, async () => {
       await withTestCluster({}, async (cluster) => {
         const { call } = await startProducer(cluster);
-        // The default lockDuration lets BullMQ look at its claims only every 7.5 seconds.
+        // With the default lockDuration, BullMQ checks its locks only every 7.5 seconds.
         const holder = startWorker(cluster, 'holder', { stalledInterval: 500 });
-        const count = commit === 'claim' ? 1 : 2;
+        const count = commit === 'fetch' ? 1 : 2;
         const cut = atCommit(cluster, `${root}status/1`, () => isolateMembers(cluster), count);
         await cluster.advance(100);
         await call(async (queue) => queue.add('job', {}));
@@ -165,7 +165,7 @@ describe('a BullMQ worker in an outage', () => {
         const holder = startWorker(cluster, 'holder', { concurrency: 2 });
         await call(async (queue) => queue.add('old', {}));
         await holder.run(0);
-        // BullMQ renews every 7.5 seconds, but leaves out the jobs that it has claimed since the last time.
+        // BullMQ renews every 7.5 seconds, but leaves out the jobs that it has fetched since the last time.
         await ended(
           cluster,
           atCommit(cluster, `${root}status/1`, () => undefined),
@@ -213,17 +213,17 @@ describe('a BullMQ worker in an outage', () => {
     }
   });
 
-  it('keeps a job that it has claimed while it began to close', async () => {
+  it('keeps a job that it has fetched while it began to close', async () => {
     await withTestCluster({}, async (cluster) => {
       const { call } = await startProducer(cluster);
       await call(async (queue) => queue.add('job', {}));
-      const claimed = atCommit(cluster, `${root}status/1`, () =>
+      const fetched = atCommit(cluster, `${root}status/1`, () =>
         holder.program.run(() => void holder.worker.close()),
       );
       const renewed = atCommit(cluster, `${root}status/1`, () => isolateMembers(cluster), 2);
       await cluster.advance(100);
       const holder = startWorker(cluster, 'holder');
-      await ended(cluster, Promise.all([claimed, renewed]));
+      await ended(cluster, Promise.all([fetched, renewed]));
       const rival = startWorker(cluster, 'rival', { stalledInterval: 500 });
       await cluster.advance(60_000);
       await endOutage(cluster);
@@ -239,19 +239,19 @@ describe('a BullMQ worker in an outage', () => {
       const { program, worker } = startWorker(cluster, 'holder', { autorun: false });
       await program.run(async () => worker.getNextJob('first'));
       await call(async (queue) => (await queue.getJob('1'))?.extendLock('first', 3_600_000));
-      const claim = async () => JSON.parse((await cluster.client.get(`${root}status/1`))?.text() ?? '').claim;
-      const extended = await claim();
+      const lock = async () => JSON.parse((await cluster.client.get(`${root}status/1`))?.text() ?? '').claim;
+      const extended = await lock();
       isolateMembers(cluster);
       const next = program.run(async () => worker.getNextJob('second'));
       await cluster.advance(20_000);
       await endOutage(cluster);
       await ended(cluster, next);
       await cluster.advance(1_000);
-      assert.deepEqual(await claim(), extended);
+      assert.deepEqual(await lock(), extended);
     });
   });
 
-  it('keeps a job that it has not started, because its next claim has waited through the outage', async () => {
+  it('keeps a job that it has not started, because its next fetch has waited through the outage', async () => {
     // BullMQ renews every 7.5 seconds, so one of these outages ends long before the next renewal.
     for (const outageMs of [60_000, 62_000, 64_000, 66_000]) {
       await withTestCluster({}, async (cluster) => {
@@ -272,7 +272,7 @@ describe('a BullMQ worker in an outage', () => {
     }
   });
 
-  it('renews no claim after an outage if it has skipLockRenewal', async () => {
+  it('renews no lock after an outage if it has skipLockRenewal', async () => {
     await withTestCluster({}, async (cluster) => {
       const { call } = await startProducer(cluster);
       await call(async (queue) => queue.add('job', {}));
@@ -280,14 +280,14 @@ describe('a BullMQ worker in an outage', () => {
       const { job } = await holder.run(0);
       const deadline = async (): Promise<number> =>
         JSON.parse((await cluster.client.get(`${root}status/1`))?.text() ?? '').claim.deadline;
-      const claimed = await deadline();
+      const first = await deadline();
       isolateMembers(cluster);
       const logging = holder.program.run(async () => job.log('late'));
       await cluster.advance(60_000);
       await endOutage(cluster);
       await ended(cluster, logging);
       await cluster.advance(5_000);
-      assert.equal(await deadline(), claimed);
+      assert.equal(await deadline(), first);
     });
   });
 
@@ -353,9 +353,9 @@ describe('a BullMQ worker in an outage', () => {
         await call(async (queue) => queue.addBulk(['a', 'b'].map((job) => ({ name: job, data: {} }))));
         const busy = startWorker(cluster, 'busy', { ...shortLocks, concurrency: 2 });
         const finishing = await busy.run(1);
-        const [waiting, claiming] = [
+        const [waiting, fetching] = [
           startWorker(cluster, 'waiting', { drainDelay: 3_600 }),
-          startWorker(cluster, 'claiming', { drainDelay: 1 }),
+          startWorker(cluster, 'fetching', { drainDelay: 1 }),
         ];
         const events = waiting.program.events('q');
         await cluster.advance(1_000);
@@ -363,7 +363,7 @@ describe('a BullMQ worker in an outage', () => {
         finishing.resolve('done');
         const late = startWorker(cluster, 'late');
         await cluster.advance(8_000);
-        for (const { program, worker } of [waiting, claiming, late])
+        for (const { program, worker } of [waiting, fetching, late])
           await ended(
             cluster,
             program.run(async () => worker.close()),
@@ -375,7 +375,7 @@ describe('a BullMQ worker in an outage', () => {
         await ended(cluster, Promise.all(closing));
         assert.equal(cluster.leader, null);
         assert.deepEqual(busy.reported, []);
-        assert.deepEqual([...waiting.program.errors, ...claiming.program.errors, ...late.program.errors], []);
+        assert.deepEqual([...waiting.program.errors, ...fetching.program.errors, ...late.program.errors], []);
         // BullMQ emits the failure of a renewal that was under way.
         for (const { message } of busy.program.errors) assert.equal(message, 'Connection is closed.');
       });
@@ -384,8 +384,8 @@ describe('a BullMQ worker in an outage', () => {
 });
 
 describe('a stalled BullMQ job', () => {
-  for (const end of ['resolve', 'reject'] as const) {
-    it(`cannot be ${end === 'resolve' ? 'completed' : 'failed'} by the worker that has lost it`, async () => {
+  for (const outcome of ['resolve', 'reject'] as const) {
+    it(`cannot be ${outcome === 'resolve' ? 'completed' : 'failed'} by the worker that has lost it`, async () => {
       await withTestCluster({}, async (cluster) => {
         const { call } = await startProducer(cluster);
         await call(async (queue) => queue.add('job', {}));
@@ -394,7 +394,7 @@ describe('a stalled BullMQ job', () => {
         cluster.partition('loser');
         const winner = startWorker(cluster, 'winner', shortLocks);
         const won = await winner.run(0);
-        lost[end](new Error('too late'));
+        lost[outcome](new Error('too late'));
         cluster.heal();
         await cluster.until(() => loser.program.errors.some(({ message }) => /Lock mismatch/.test(message)));
         await cluster.advance(5_000);
@@ -444,7 +444,7 @@ describe('a BullMQ worker with a slow store', () => {
       const { program, worker } = startWorker(cluster, 'holder', { ...shortLocks, autorun: false });
       await program.run(async () => worker.getNextJob('first'));
       const { prototype } = QuorateClient;
-      // Every claim and every renewal is late, so each renewal is a reason for another one.
+      // Every fetch and every renewal is late, so each renewal is a reason for another one.
       const slow = (['transact', 'getMany'] as const).map((method) => {
         const original = Reflect.get(prototype, method);
         return context.mock.method(
@@ -462,7 +462,7 @@ describe('a BullMQ worker with a slow store', () => {
       );
       await cluster.advance(30_000);
       const counts = slow.map(({ mock }) => mock.callCount());
-      assert.deepEqual(counts, [1, 3], 'one claim and three renewals');
+      assert.deepEqual(counts, [1, 3], 'one fetch and three renewals');
       for (const { mock } of slow) mock.restore();
       const rival = startWorker(cluster, 'rival', shortLocks);
       await rival.run(0);

@@ -26,9 +26,9 @@ function open(context: TestContext, workerOptions: object = {}, name = `queue-${
   const queue = new Queue(name, { connection: {} }, factory);
   const worker = new Worker(name, null, { connection: {}, ...workerOptions }, factory);
   context.after(async () => Promise.all([queue.close(), worker.close()]));
-  const claim = async () => worker.getNextJob('token', { block: false });
+  const fetchJob = async () => worker.getNextJob('token', { block: false });
   const failNext = async () => {
-    const job = await claim();
+    const job = await fetchJob();
     await job.moveToFailed(new Error('no'), 'token', false);
     clock.now += 1;
     return job;
@@ -37,15 +37,15 @@ function open(context: TestContext, workerOptions: object = {}, name = `queue-${
     await queue.add('n', {}, options);
     return failNext();
   };
-  return { name, clock, queue, worker, claim, failNext, fail };
+  return { name, clock, queue, worker, fetchJob, failNext, fail };
 }
 
 test('an option of NaN causes one warning, and null or a scheduler with an interval causes none', async (context) => {
   const warn = context.mock.method(process, 'emitWarning', () => {});
-  const { queue, claim } = open(context, { runRetryDelay: NaN, lockDuration: null });
+  const { queue, fetchJob } = open(context, { runRetryDelay: NaN, lockDuration: null });
   open(context, { runRetryDelay: NaN });
   await queue.upsertJobScheduler('s', { every: 1_000 });
-  await claim();
+  await fetchJob();
   for (const sizeLimit of [NaN, NaN, null]) await queue.add('n', {}, { sizeLimit: slip(sizeLimit) });
   assert.deepEqual(
     warn.mock.calls.map((call) => call.arguments),
@@ -81,20 +81,20 @@ test("a job's removeOnFail of NaN leaves the decision to the worker, and one of 
 });
 
 test('Infinity is stored as a finite number, and sets no limit on attempts or on a scheduler', async (context) => {
-  const { queue, clock, claim, fail, failNext } = open(context);
+  const { queue, clock, fetchJob, fail, failNext } = open(context);
   const { id } = await fail({ attempts: Infinity });
-  assert.deepEqual([(await failNext()).id, (await claim()).opts.attempts], [id, Number.MAX_SAFE_INTEGER]);
+  assert.deepEqual([(await failNext()).id, (await fetchJob()).opts.attempts], [id, Number.MAX_SAFE_INTEGER]);
   await queue.upsertJobScheduler('s', { every: 1_000, limit: Infinity });
   for (let count = 1; count <= 3; count += 1, clock.now += 1_000)
-    assert.equal((await claim()).opts.repeat?.count, count);
+    assert.equal((await fetchJob()).opts.repeat?.count, count);
 });
 
 for (const lockDuration of [NaN, null, undefined, 0, '30000']) {
   test(`a lockDuration of ${JSON.stringify(`${lockDuration}`)} holds a job for 30 seconds, and is renewed`, async (context) => {
-    const { queue, worker, clock, claim } = open(context, { lockDuration });
+    const { queue, worker, clock, fetchJob } = open(context, { lockDuration });
     assert.deepEqual([worker.opts.lockDuration, worker.opts.lockRenewTime], [30_000, 15_000]);
     await queue.add('n', {}, { jobId: 'x' });
-    await claim();
+    await fetchJob();
     clock.now += 30_000;
     assert.equal(await queue.remove('x'), 0);
     clock.now += 1;
@@ -171,47 +171,47 @@ test('a null that release 0.9.0 has stored means that the option is not given', 
 
 for (const name of ['backoff', 'parent', 'successor']) {
   test(`the delay that release 0.9.0 has stored as text for a ${name} is added to the time`, async (context) => {
-    const { queue, clock, claim, failNext } = open(context, {}, name);
+    const { queue, clock, fetchJob, failNext } = open(context, {}, name);
     if (name === 'backoff') await failNext();
     else await ((await queue.getJob('first')) as Job).moveToCompleted('', 'token', false);
-    assert.equal(await claim(), undefined);
+    assert.equal(await fetchJob(), undefined);
     clock.now += 300;
-    assert.equal((await claim()).id, 'x');
+    assert.equal((await fetchJob()).id, 'x');
   });
 }
 
 for (const name of ['numeric-id', 'null-limit', 'text-offset']) {
   test(`a scheduler that release 0.9.0 has stored goes on: ${name}`, async (context) => {
-    const { clock, claim } = open(context, {}, name);
+    const { clock, fetchJob } = open(context, {}, name);
     for (let count = 1; count <= 3; count += 1) {
       clock.now += 10_000;
-      assert.equal((await claim()).opts.repeat?.count, count);
+      assert.equal((await fetchJob()).opts.repeat?.count, count);
     }
   });
 }
 
 test('jobs that release 0.9.0 has made due in the far future can be promoted, and their scheduler goes on', async (context) => {
-  const { queue, clock, claim } = open(context, {}, 'far');
+  const { queue, clock, fetchJob } = open(context, {}, 'far');
   const far = await queue.getDelayed(await queue.getDelayedCount(1e13), -1);
   assert.deepEqual(far.map(({ name }) => name).sort(), ['retried', 'scheduled']);
   for (const job of far) await job.promote();
-  assert.deepEqual([(await claim()).name, (await claim()).name].sort(), ['retried', 'scheduled']);
+  assert.deepEqual([(await fetchJob()).name, (await fetchJob()).name].sort(), ['retried', 'scheduled']);
   clock.now += 1_000;
-  assert.equal((await claim()).name, 'scheduled');
+  assert.equal((await fetchJob()).name, 'scheduled');
 });
 
 test('an upsert repairs a scheduler that release 0.9.0 has made due in the far future', async (context) => {
-  const { queue, clock, claim } = open(context, {}, 'far-upsert');
+  const { queue, clock, fetchJob } = open(context, {}, 'far-upsert');
   await queue.upsertJobScheduler('s', { every: 1_000, offset: slip('300') });
   clock.now += 1_000;
-  assert.equal((await claim()).repeatJobKey, 's');
+  assert.equal((await fetchJob()).repeatJobKey, 's');
 });
 
 test('extendLock with NaN or null gives a lock of lockDuration', async (context) => {
   for (const duration of [NaN, null]) {
-    const { name, clock, queue, claim } = open(context, { lockDuration: 5_000 });
+    const { name, clock, queue, fetchJob } = open(context, { lockDuration: 5_000 });
     await queue.add('n', {});
-    const job = await claim();
+    const job = await fetchJob();
     clock.now += 4_000;
     await job.extendLock('token', slip(duration));
     const status = JSON.parse((await client.get(`bullmq/bull:${name}/status/1`))?.text() ?? '');

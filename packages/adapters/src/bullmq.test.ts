@@ -29,7 +29,7 @@ function open(
   const flows = new bullmq.FlowProducer(options, factory);
   const close = async () => Promise.all([queue.close(), worker.close(), flows.close()]);
   context.after(close);
-  const claim = async () => worker.getNextJob('token', { block: false });
+  const fetchJob = async () => worker.getNextJob('token', { block: false });
   const keys = async () => {
     const root = `bullmq/${prefix}:${name}/`;
     const { items } = await store.rangePage({ prefix: root }, { keysOnly: true });
@@ -37,7 +37,7 @@ function open(
       .map((entry) => entry.keyText().slice(root.length))
       .filter((key) => !/^(events|clients)\//.test(key));
   };
-  return { name, factory, options, queue, worker, flows, claim, keys, close };
+  return { name, factory, options, queue, worker, flows, fetchJob, keys, close };
 }
 
 function flowOf(queueName: string, count: number, jobId?: string) {
@@ -135,9 +135,9 @@ test('a bulk beyond one commit goes in steps, and a failure says how many jobs w
 });
 
 test('a result beyond the limit is refused, and a long failure is cut', async (context) => {
-  const { queue, claim } = open(context);
+  const { queue, fetchJob } = open(context);
   await queue.add('job', {});
-  const job = await claim();
+  const job = await fetchJob();
   await assert.rejects(
     job.moveToCompleted('x'.repeat(500_000), 'token'),
     /limit for a job's result is 400 KiB/,
@@ -148,18 +148,18 @@ test('a result beyond the limit is refused, and a long failure is cut', async (c
 });
 
 test('a finished job with many children and log lines leaves no key behind', async (context) => {
-  const { name, flows, claim, keys } = open(context);
+  const { name, flows, fetchJob, keys } = open(context);
   const defaultJobOptions = { removeOnComplete: true };
   await flows.add(flowOf(name, 150), { queuesOptions: { [name]: { defaultJobOptions } } });
-  for (let count = 0; count < 150; count += 1) await (await claim()).moveToCompleted(count, 'token', false);
-  const parent = await claim();
+  for (let count = 0; count < 150; count += 1) await (await fetchJob()).moveToCompleted(count, 'token', false);
+  const parent = await fetchJob();
   await Promise.all(Array.from({ length: 300 }, async (_, line) => parent.log(`line ${line}`)));
   await parent.moveToCompleted('done', 'token', false);
   assert.deepEqual(await keys(), ['counters', 'meta']);
 });
 
 test('a lower retention removes more jobs than one commit can', async (context) => {
-  const { queue, claim } = open(context);
+  const { queue, fetchJob } = open(context);
   await queue.addBulk(
     Array.from({ length: 121 }, (_, index) => ({
       name: 'job',
@@ -167,43 +167,43 @@ test('a lower retention removes more jobs than one commit can', async (context) 
       opts: { removeOnComplete: index < 120 ? false : 3 },
     })),
   );
-  for (let count = 0; count < 121; count += 1) await (await claim()).moveToCompleted(count, 'token', false);
+  for (let count = 0; count < 121; count += 1) await (await fetchJob()).moveToCompleted(count, 'token', false);
   while ((await queue.getCompletedCount()) > 3);
   assert.equal(await queue.getCompletedCount(), 3);
 });
 
 test('due jobs with large statuses are promoted in several commits', async (context) => {
-  const { queue, claim } = open(context);
+  const { queue, fetchJob } = open(context);
   const opts = { attempts: 2, backoff: hourMs };
   await queue.addBulk(Array.from({ length: 16 }, () => ({ name: 'job', data: {}, opts })));
   for (let count = 0; count < 16; count += 1) {
-    const job = await claim();
+    const job = await fetchJob();
     await job.updateProgress({ text: 'p'.repeat(60_000) });
     await job.moveToFailed(new Error('ж'.repeat(16_000)), 'token');
   }
   const later = Date.now() + 2 * hourMs;
   context.mock.method(Date, 'now', () => later);
-  assert.equal((await claim()).id, '1');
+  assert.equal((await fetchJob()).id, '1');
   assert.deepEqual(await queue.getJobCounts('delayed', 'waiting'), { delayed: 0, waiting: 15 });
 });
 
 test('a result at the limit may be full of quotes, also that of a child', async (context) => {
-  const { name, flows, claim } = open(context);
+  const { name, flows, fetchJob } = open(context);
   const { job } = await flows.add(flowOf(name, 1));
   const result = '"'.repeat(200_000);
-  await (await claim()).moveToCompleted(result, 'token', false);
+  await (await fetchJob()).moveToCompleted(result, 'token', false);
   assert.deepEqual(Object.values(await job.getChildrenValues()), [result]);
 });
 
 test('a step may depend on hundreds of keys, as with long logs and deep flows', async (context) => {
-  const { name, queue, flows, claim, keys } = open(context);
+  const { name, queue, flows, fetchJob, keys } = open(context);
   const jobs = await queue.addBulk(Array.from({ length: 25 }, () => ({ name: 'job', data: {} })));
   for (const [index, job] of jobs.entries()) {
     await Promise.all(Array.from({ length: index % 5 === 4 ? 20 : 10 }, async () => job.log('line')));
-    await (await claim()).moveToCompleted('', 'token', false);
+    await (await fetchJob()).moveToCompleted('', 'token', false);
   }
   await queue.add('job', {}, { removeOnComplete: 10 });
-  await (await claim()).moveToCompleted('', 'token', false);
+  await (await fetchJob()).moveToCompleted('', 'token', false);
   await queue.clean(-hourMs, 0);
   const chain = (depth: number): newest.FlowJob => ({
     name: 'step',
@@ -217,12 +217,12 @@ test('a step may depend on hundreds of keys, as with long logs and deep flows', 
 });
 
 test('promoteJobs leaves a job that is delayed during the call', async (context) => {
-  const { queue, claim } = open(context);
+  const { queue, fetchJob } = open(context);
   const opts = { delay: hourMs, attempts: 2, backoff: 2 * hourMs };
   await queue.addBulk(Array.from({ length: 600 }, () => ({ name: 'job', data: {}, opts })));
   const promoting = queue.promoteJobs();
   let job;
-  while ((job = await claim()) === undefined);
+  while ((job = await fetchJob()) === undefined);
   await job.moveToFailed(new Error('once'), 'token');
   await promoting;
   assert.deepEqual(await queue.getJobCounts('delayed', 'waiting'), { delayed: 1, waiting: 599 });
@@ -248,9 +248,9 @@ test('in a full store adds fail, and clean, remove and drain free space', async 
   await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-bullmq-'));
   const settings = { 'quota-backend-bytes': 4 * 1024 * 1024, 'quota-compaction': false };
   await using member = await openMember({ dataDir: directory.path, settings });
-  const { name, queue, flows, claim, keys, close } = open(context, { store: member.client });
+  const { name, queue, flows, fetchJob, keys, close } = open(context, { store: member.client });
   await queue.add('done', {});
-  await (await claim()).moveToCompleted('', 'token', false);
+  await (await fetchJob()).moveToCompleted('', 'token', false);
   const tree = await flows.add(flowOf(name, 3));
   const elsewhere = await flows.add({ ...flowOf(name, 1, 'kept'), queueName: 'parents' });
   await assert.rejects(
@@ -272,10 +272,10 @@ test('in a full store adds fail, and clean, remove and drain free space', async 
 });
 
 test("a denied permission, a failed member and a closed client end a worker's wait", async (context) => {
-  const claimWith = async (store: QuorateClient) => {
-    const { worker, claim } = open(context, { store });
+  const fetchWith = async (store: QuorateClient) => {
+    const { worker, fetchJob } = open(context, { store });
     worker.on('error', () => undefined);
-    return claim();
+    return fetchJob();
   };
   const user = { name: 'nobody', password: 'secret' };
   await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-bullmq-'));
@@ -285,12 +285,12 @@ test("a denied permission, a failed member and a closed client end a worker's wa
   await member.client.roles.add('root');
   await member.client.users.grantRole('root', 'root');
   await member.client.authentication.enable();
-  await assert.rejects(claimWith(member.client), { code: 'permission-denied' });
+  await assert.rejects(fetchWith(member.client), { code: 'permission-denied' });
   await rm(join(directory.path, 'data'), { recursive: true });
   await member.failed;
-  await assert.rejects(claimWith(member.client), { code: 'unavailable' });
+  await assert.rejects(fetchWith(member.client), { code: 'unavailable' });
   await Promise.allSettled([member.close()]);
-  await assert.rejects(claimWith(member.client), { code: 'client-closed' });
+  await assert.rejects(fetchWith(member.client), { code: 'client-closed' });
 });
 
 test('getWorkers lists a worker with its age', async (context) => {

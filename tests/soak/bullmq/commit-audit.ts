@@ -25,8 +25,8 @@ type Status = {
   readonly processedOn: number;
 };
 
-/** A claim as the commit at `revision` has last written it. `holder` is the name of a process. */
-export type Claim = {
+/** A lock as the commit at `revision` has last written it. `holder` is the name of a process. */
+export type Lock = {
   readonly holder: string;
   readonly sinceMs: number;
   readonly deadlineMs: number;
@@ -37,7 +37,7 @@ export type Claim = {
 export type Stall = {
   readonly job: AuditedJob;
   readonly start: number;
-  readonly claim: Claim | null;
+  readonly lock: Lock | null;
   readonly revision: number;
   readonly seenMs: number;
 };
@@ -51,9 +51,9 @@ export type AuditedJob = {
   replacedStarts: number;
   /** The starts that were counted for the rate limit. */
   limitedStarts: number;
-  endedChildren: number;
-  claim: Claim | null;
-  end: { readonly state: string; readonly start: number } | null;
+  finishedChildren: number;
+  lock: Lock | null;
+  finish: { readonly state: string; readonly start: number } | null;
 };
 
 /** Follows every commit to the queues. Workers remove finished jobs, so only the history shows what became of each. */
@@ -61,11 +61,11 @@ export class CommitAudit {
   readonly jobs: Map<string, AuditedJob> = new Map();
   /** The units that were stored. */
   readonly units: Set<string> = new Set();
-  /** For each scheduler, its latest job, and the number of its jobs that have ended. */
-  readonly schedulers: Map<string, { latest: AuditedJob; ends: number }> = new Map();
+  /** For each scheduler, its latest job, and the number of its jobs that have finished. */
+  readonly schedulers: Map<string, { latest: AuditedJob; finishes: number }> = new Map();
   readonly stalls: Stall[] = [];
-  /** How many jobs each process has ended. */
-  readonly endsOf: Map<string, number> = new Map();
+  /** How many jobs each process has finished. */
+  readonly finishesOf: Map<string, number> = new Map();
   /** The last revision that was checked. The history must not be compacted beyond it. */
   revision = 0;
   /** The first problem that was found. */
@@ -74,19 +74,19 @@ export class CommitAudit {
   maySchedulersStop = false;
   readonly checks = {
     added: new Check('no call adds its jobs twice', 'calls'),
-    ended: new Check('no job starts or ends after its end', 'starts and ends'),
-    holder: new Check('only the latest claim ends a job', 'ends'),
+    finished: new Check('no job starts or finishes after it has finished', 'starts and finishes'),
+    holder: new Check('only the latest lock holder finishes a job', 'finishes'),
     attempts: new Check('a job gets exactly its attempts, and one more for each stall', 'jobs'),
     delays: new Check('no delayed job starts early', 'jobs'),
     whole: new Check('a flow or a bulk is stored whole, in one commit', 'flows and bulks'),
-    parents: new Check('a parent runs after its children, and reads all their results', 'starts and ends'),
+    parents: new Check('a parent runs after its children, and reads all their results', 'starts and finishes'),
     stops: new Check('no scheduler stops', 'jobs with a successor'),
     doubles: new Check('no scheduler doubles', 'jobs'),
     rate: new Check('the rate limit holds', 'full windows'),
     largeFlows: new Check('a large flow across queues completes', 'flows'),
     logs: new Check('a long log is whole when its job completes', 'logs'),
   } as const;
-  /** The lines of the jobs that have not ended. */
+  /** The lines of the jobs that have not finished. */
   readonly #logs = new Map<string, Set<string>>();
   #window = { count: 0, until: 0 };
 
@@ -101,7 +101,7 @@ export class CommitAudit {
         }
       }
     } catch (error) {
-      if (!signal.aborted) this.#observe(this.checks.ended, `the audit has failed with ${String(error)}`);
+      if (!signal.aborted) this.#observe(this.checks.finished, `the audit has failed with ${String(error)}`);
     }
   }
 
@@ -119,8 +119,8 @@ export class CommitAudit {
     for (const put of log) this.#noteLine(put);
     for (const { queue, value } of events)
       for (const event of parseEvents(value)) this.#checkEvent(jobName(queue, event.jobId), event);
-    // This comes last, because one commit can take a job from its holder and claim it again.
-    for (const put of status) this.#noteClaim(put);
+    // This comes last, because one commit can take a job from its holder and fetch it again.
+    for (const put of status) this.#noteLock(put);
   }
 
   #noteLine({ queue, id, value }: Put): void {
@@ -128,11 +128,11 @@ export class CommitAudit {
     this.#logs.set(name, (this.#logs.get(name) ?? new Set<string>()).add(value));
   }
 
-  #noteClaim({ queue, id, value }: Put): void {
+  #noteLock({ queue, id, value }: Put): void {
     const job = this.jobs.get(jobName(queue, id));
     if (job === undefined) return;
     const { claim, processedBy: holder, processedOn: sinceMs } = JSON.parse(value) as Status;
-    job.claim = claim ? { holder, sinceMs, deadlineMs: claim.deadline, revision: this.revision } : null;
+    job.lock = claim ? { holder, sinceMs, deadlineMs: claim.deadline, revision: this.revision } : null;
   }
 
   #checkUnit(unit: string, jobs: readonly AuditedJob[]): void {
@@ -148,8 +148,8 @@ export class CommitAudit {
 
   /** A scheduler's jobs form one chain: each is added after the one before has started, and is due at least an interval later. */
   #checkScheduled(scheduler: string, job: AuditedJob): void {
-    const { latest, ends = 0 } = this.schedulers.get(scheduler) ?? {};
-    if (latest?.name === job.name && latest.end === null) {
+    const { latest, finishes = 0 } = this.schedulers.get(scheduler) ?? {};
+    if (latest?.name === job.name && latest.finish === null) {
       latest.replacedStarts = latest.starts;
       return;
     }
@@ -160,7 +160,7 @@ export class CommitAudit {
       this.#observe(this.checks.doubles, !isNext && problem);
     }
     this.jobs.set(job.name, job);
-    this.schedulers.set(scheduler, { latest: job, ends });
+    this.schedulers.set(scheduler, { latest: job, finishes });
   }
 
   /** As in Redis, a window of the rate limit opens with the first start after the last window. */
@@ -180,8 +180,8 @@ export class CommitAudit {
     if (event === 'removed' && this.maySchedulersStop) this.jobs.delete(name);
     if (!['active', 'stalled', 'completed', 'failed'].includes(event)) return;
     const job = this.jobs.get(name);
-    if (job === undefined) return this.#observe(this.checks.ended, `the unknown job ${name} is ${event}`);
-    this.#observe(this.checks.ended, job.end !== null && `${name} is ${event} after it has ${job.end.state}`);
+    if (job === undefined) return this.#observe(this.checks.finished, `the unknown job ${name} is ${event}`);
+    this.#observe(this.checks.finished, job.finish !== null && `${name} is ${event} after it has ${job.finish.state}`);
     if (event === 'stalled') this.#noteStall(job);
     else if (event === 'active') this.#checkStart(job);
     else this.#checkEnd(job, event, returnvalue?.[0] ?? parseFailure(failedReason));
@@ -192,18 +192,18 @@ export class CommitAudit {
     this.stalls.push({
       job,
       start: job.starts,
-      claim: job.claim,
+      lock: job.lock,
       revision: this.revision,
       seenMs: Date.now(),
     });
   }
 
   #checkStart(job: AuditedJob): void {
-    const { name, record, endedChildren } = job;
+    const { name, record, finishedChildren } = job;
     job.starts += 1;
     if (record.data.children > 0) {
-      const problem = `${name} starts after ${endedChildren} of ${record.data.children} children`;
-      this.#observe(this.checks.parents, endedChildren !== record.data.children && problem);
+      const problem = `${name} starts after ${finishedChildren} of ${record.data.children} children`;
+      this.#observe(this.checks.parents, finishedChildren !== record.data.children && problem);
     }
     // The job has started before its commit is seen here, so a slow machine cannot fail this check.
     const earlyMs = record.timestamp + (record.opts.delay ?? 0) - Date.now();
@@ -215,11 +215,11 @@ export class CommitAudit {
     const { name, record, starts, stalls } = job;
     if (typeof run === 'string') return this.#observe(this.checks.attempts, `${name} has failed with ${run}`);
     const { data, opts, initial } = record;
-    job.end = { state, start: run.start };
-    if (job.claim !== null) this.endsOf.set(job.claim.holder, (this.endsOf.get(job.claim.holder) ?? 0) + 1);
+    job.finish = { state, start: run.start };
+    if (job.lock !== null) this.finishesOf.set(job.lock.holder, (this.finishesOf.get(job.lock.holder) ?? 0) + 1);
     this.#checkLargeEnd(job, state, run);
     const isHolder = run.start === starts - job.replacedStarts;
-    this.#observe(this.checks.holder, !isHolder && `start ${run.start} of ${starts} has ended ${name}`);
+    this.#observe(this.checks.holder, !isHolder && `start ${run.start} of ${starts} has finished ${name}`);
     const expected =
       data.failures < opts.attempts ? `completed in ${data.failures + 1}` : `failed in ${opts.attempts}`;
     const actual = `${state} in ${starts - stalls}`;
@@ -230,11 +230,11 @@ export class CommitAudit {
     }
     const parent =
       initial.parent && this.jobs.get(jobName(queueOf(initial.parent.queueKey), initial.parent.id));
-    if (parent !== undefined) parent.endedChildren += 1;
+    if (parent !== undefined) parent.finishedChildren += 1;
     const scheduler = this.schedulers.get(data.unit);
     if (scheduler === undefined || this.maySchedulersStop) return;
-    scheduler.ends += 1;
-    this.#observe(this.checks.stops, scheduler.latest === job && `${name} has ended without a successor`);
+    scheduler.finishes += 1;
+    this.#observe(this.checks.stops, scheduler.latest === job && `${name} has finished without a successor`);
   }
 
   #checkLargeEnd({ name, record: { data } }: AuditedJob, state: string, { start }: Run): void {
@@ -263,9 +263,9 @@ function newJob(name: string, record: JobRecord): AuditedJob {
     stalls: 0,
     replacedStarts: 0,
     limitedStarts: 0,
-    endedChildren: 0,
-    claim: null,
-    end: null,
+    finishedChildren: 0,
+    lock: null,
+    finish: null,
   };
 }
 

@@ -17,34 +17,34 @@ export async function checkOutcomes(directory: string, audit: CommitAudit): Prom
     const isRight = audit.units.has(unit) === (outcome === 'acknowledged');
     stored.observe(isRight ? null : `${unit} has the outcome ${outcome}, but the store disagrees`);
   }
-  const ended = new Check('every stored job ends', 'jobs');
-  for (const { name, end } of audit.jobs.values())
-    ended.observe(end === null ? `${name} has not ended` : null);
-  const reported = new Check('workers report only stored ends, each at most once', 'ends');
-  const unreported = new Map(Array.from(audit.jobs.values(), ({ name, end }) => [name, end]));
+  const finished = new Check('every stored job finishes', 'jobs');
+  for (const { name, finish } of audit.jobs.values())
+    finished.observe(finish === null ? `${name} has not finished` : null);
+  const reported = new Check('workers report only stored finishes, each at most once', 'finishes');
+  const unreported = new Map(Array.from(audit.jobs.values(), ({ name, finish }) => [name, finish]));
   for (const report of await readJournals(directory, 'end')) {
-    const end = unreported.get(report.job);
+    const finish = unreported.get(report.job);
     unreported.delete(report.job);
-    const isRight = end?.state === report.state && end.start === report.start;
-    reported.observe(isRight ? null : `${JSON.stringify(report)} is reported, for ${JSON.stringify(end)}`);
+    const isRight = finish?.state === report.state && finish.start === report.start;
+    reported.observe(isRight ? null : `${JSON.stringify(report)} is reported, for ${JSON.stringify(finish)}`);
   }
   const errors = new Check("a worker's only error is the loss of a job that has stalled", 'errors');
   for (const { queue, message } of await readJournals(directory, 'worker-error')) {
     const stalls = audit.jobs.get(jobName(queue, lostJob.exec(message)?.[1]))?.stalls ?? 0;
     errors.observe(stalls > 0 ? null : `${queue}: ${message}`);
   }
-  return [stored, ended, reported, errors];
+  return [stored, finished, reported, errors];
 }
 
 /** Checks what `waitUntilFinished` and the lists of the backlog have returned. */
 export async function checkResults(directory: string, audit: CommitAudit): Promise<readonly Check[]> {
-  const waits = new Check('waitUntilFinished gives the stored end of its job', 'waits');
+  const waits = new Check('waitUntilFinished gives the stored finish of its job', 'waits');
   for (const { job, state, text } of await readJournals(directory, 'wait')) {
-    const end = audit.jobs.get(job)?.end;
+    const finish = audit.jobs.get(job)?.finish;
     const isRight =
-      end?.state === state && text === JSON.stringify({ start: end.start, children: 0 } satisfies Run);
+      finish?.state === state && text === JSON.stringify({ start: finish.start, children: 0 } satisfies Run);
     waits.observe(
-      isRight ? null : `the wait for ${job} has ${state} with ${text}, for ${JSON.stringify(end)}`,
+      isRight ? null : `the wait for ${job} has ${state} with ${text}, for ${JSON.stringify(finish)}`,
     );
   }
   const lists = {
@@ -55,11 +55,11 @@ export async function checkResults(directory: string, audit: CommitAudit): Promi
   return [waits, lists.whole, lists.pages];
 }
 
-/** The audit has checked each end. These checks fail if such a worker had none. */
+/** The audit has checked each finish. These checks fail if such a worker had none. */
 export function checkSpecialWorkers(setup: Setup, audit: CommitAudit): readonly Check[] {
   const checkEnds = (title: string, worker: string): Check => {
-    const check = new Check(`${worker} ends jobs beside the other workers`, 'jobs');
-    for (const [process, count] of audit.endsOf) if (titleOf(process) === title) check.observe(null, count);
+    const check = new Check(`${worker} finishes jobs beside the other workers`, 'jobs');
+    for (const [process, count] of audit.finishesOf) if (titleOf(process) === title) check.observe(null, count);
     return check;
   };
   const computing = checkEnds('computing', 'the computing worker');

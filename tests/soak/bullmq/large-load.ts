@@ -94,7 +94,7 @@ export class LargeLoad {
     );
   }
 
-  /** The job with the long log ends while the workers are busy with the children of the flow. */
+  /** The job with the long log completes while the workers are busy with the children of the flow. */
   async #addLogAndFlow(): Promise<void> {
     const hasRoom = async (): Promise<boolean> =>
       (await this.#reports.getWaitingChildrenCount()) < unfinishedFlowsMax;
@@ -146,7 +146,7 @@ export class LargeLoad {
     const job = await this.#persist('add of an awaited job', async () =>
       adds.run(async (unit) => this.#reports.add('job', this.#plan(unit, extra), opts)),
     );
-    // So some waits begin after the job's end, and some during an outage.
+    // So some waits begin after the job has finished, and some during an outage.
     await sleep(random.pick([0, random.integer(3_000)]));
     const outcome = await job.waitUntilFinished(this.#events, waitMaxMs).then(
       (run: Run) => ({ state: 'completed', text: JSON.stringify(run) }),

@@ -25,8 +25,8 @@ export class QueueFaults {
   readonly #random: RandomStream;
   #round: string[] = [];
   #compacted = 0;
-  /** The ends of each process when the last fault had settled. */
-  #settledEnds: ReadonlyMap<string, number> = new Map();
+  /** How many jobs each process had finished when the last fault had settled. */
+  #settledFinishes: ReadonlyMap<string, number> = new Map();
   readonly #faults: Readonly<Record<string, () => Promise<void>>> = {
     'worker is killed': async () => this.#killWorker(),
     'worker is paused': async () => this.#pauseWorker(),
@@ -62,7 +62,7 @@ export class QueueFaults {
   async settle(): Promise<void> {
     const countSteps = async (): Promise<Map<string, number>> => {
       const steps = new Map(
-        schedulerNames.map((name) => [`the scheduler ${name}`, this.#audit.schedulers.get(name)?.ends ?? 0]),
+        schedulerNames.map((name) => [`the scheduler ${name}`, this.#audit.schedulers.get(name)?.finishes ?? 0]),
       );
       for (const { name, process, loads } of this.#deployment.running)
         for (const load of loads.filter((each) => each !== 'computing'))
@@ -77,9 +77,9 @@ export class QueueFaults {
     // Its jobs take seconds, so those since the fault before count. Otherwise it would slow down the faults.
     for (const { name } of this.#withLoad('computing'))
       await this.until(`${name} makes progress`, () =>
-        assert.ok((this.#audit.endsOf.get(name) ?? 0) > (this.#settledEnds.get(name) ?? 0)),
+        assert.ok((this.#audit.finishesOf.get(name) ?? 0) > (this.#settledFinishes.get(name) ?? 0)),
       );
-    this.#settledEnds = new Map(this.#audit.endsOf);
+    this.#settledFinishes = new Map(this.#audit.finishesOf);
     await this.#compact();
   }
 
@@ -105,7 +105,7 @@ export class QueueFaults {
     const victim = await this.#guest('worker');
     await victim.process.call('hold');
     await this.#burst(this.#deployment.steady);
-    // The other kinds of workers die in addition. Not in the first round, because the computing worker's claims last long.
+    // The other kinds of workers die in addition. Not in the first round, because the computing worker's locks last long.
     const others = this.hasRunAll ? this.#withLoad(this.#random.pick(['old', 'computing'] as const)) : [];
     await this.#replace([victim, ...others]);
   }
@@ -202,7 +202,7 @@ export class QueueFaults {
     return this.#random.pick(all.filter((each) => each !== host && each.loads.join() === load));
   }
 
-  /** Resolves while the new jobs are being stored, claimed or ended. */
+  /** Resolves while the new jobs are being stored, fetched or finished. */
   async #burst({ process }: Running): Promise<void> {
     await process.call('burst');
     await sleep(this.#random.integer(this.#random.pick([10, 60])));

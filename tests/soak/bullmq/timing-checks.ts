@@ -1,11 +1,11 @@
-// The checks that need an idle machine, because a process that gets no CPU also loses claims and reaches timeouts.
+// The checks that need an idle machine, because a process that gets no CPU also loses locks and reaches timeouts.
 import { Check } from '../shared/check.ts';
 import { readJournals } from '../shared/journal.ts';
 import type { Stall } from './commit-audit.ts';
 import type { FaultTime, FaultTimes } from './fault-times.ts';
 import { computingLockDurationMs, lockDurationMs, titleOf } from './workload.ts';
 
-/** A worker renews a claim when half of its time is left, so a shorter fault cannot make the claim run out. */
+/** A worker renews a lock when half of its time is left, so a shorter fault cannot make the lock expire. */
 const explainingFaultMinMs = lockDurationMs / 2;
 /** One attempt can reach its timeout behind other work. A call that starves fails again and again. */
 const unexplainedFailuresMax = 2;
@@ -49,25 +49,25 @@ export async function checkRepeatedCalls(directory: string, times: FaultTimes): 
   return check;
 }
 
-/** A fault counts only if it met the holder between its last renewal of the claim and the claim's deadline. */
-function causeOf({ claim }: Stall, times: FaultTimes): FaultTime['kind'] | 'release 0.9.0' | 'none' {
-  if (claim === null) return 'none';
-  const { holder, deadlineMs } = claim;
-  const claimMs = titleOf(holder) === 'computing' ? computingLockDurationMs : lockDurationMs;
+/** A fault counts only if it met the holder between its last renewal of the lock and the lock's deadline. */
+function causeOf({ lock }: Stall, times: FaultTimes): FaultTime['kind'] | 'release 0.9.0' | 'none' {
+  if (lock === null) return 'none';
+  const { holder, deadlineMs } = lock;
+  const lockMs = titleOf(holder) === 'computing' ? computingLockDurationMs : lockDurationMs;
   const faults = times
-    .of(holder, deadlineMs - claimMs, deadlineMs)
+    .of(holder, deadlineMs - lockMs, deadlineMs)
     .filter(({ fromMs, untilMs }) => untilMs - fromMs >= explainingFaultMinMs);
   const fault = faults.find(({ kind }) => kind !== 'outage') ?? faults[0];
   return fault?.kind ?? (titleOf(holder) === 'old' ? 'release 0.9.0' : 'none');
 }
 
-function describe({ job, start, claim, revision, seenMs }: Stall, times: FaultTimes): string {
+function describe({ job, start, lock, revision, seenMs }: Stall, times: FaultTimes): string {
   const stall = `start ${start} of ${job.name} ${JSON.stringify(job.record.data)} has stalled at revision ${revision}, seen at ${timeOf(seenMs)}`;
-  if (claim === null) return `${stall}, without a claim`;
+  if (lock === null) return `${stall}, without a lock`;
   const faults = times
-    .of(claim.holder, claim.deadlineMs - shownFaultsMs, seenMs)
+    .of(lock.holder, lock.deadlineMs - shownFaultsMs, seenMs)
     .map(({ kind, fromMs, untilMs }) => `${kind} at ${timeOf(fromMs)} for ${untilMs - fromMs} ms`);
-  const held = `${claim.holder} claimed it at ${timeOf(claim.sinceMs)}, and last wrote it at revision ${claim.revision} with the deadline ${timeOf(claim.deadlineMs)}`;
+  const held = `${lock.holder} fetched it at ${timeOf(lock.sinceMs)}, and last wrote it at revision ${lock.revision} with the deadline ${timeOf(lock.deadlineMs)}`;
   return `${stall}; ${held}; its recent faults: ${faults.join(', ') || 'none'}`;
 }
 

@@ -31,9 +31,9 @@ const queuesOf: Readonly<Record<WorkerKind, readonly QueueName[]>> = {
 
 type Hold = { readonly begun: PromiseWithResolvers<string>; readonly released: PromiseWithResolvers<void> };
 
-/** A worker for each queue of its kind. It records the ends and the errors that BullMQ reports. The backend factory must be set. */
+/** A worker for each queue of its kind. It records the finished jobs and the errors that BullMQ reports. The backend factory must be set. */
 export class WorkerLoad {
-  /** How many jobs of the small queues it has ended. */
+  /** How many jobs of the small queues it has finished. */
   steps = 0;
   readonly #kind: WorkerKind;
   readonly #workers: readonly Worker<Plan, Run>[];

@@ -47,7 +47,7 @@ export type Plan = {
 
 /** A job's result, or as JSON the message of its failure. */
 export type Run = {
-  /** The job's `attemptsStarted`, which identifies the claim. */
+  /** The job's `attemptsStarted`, which identifies the run. */
   readonly start: number;
   /** The number of children whose result or failure the processor could read. */
   readonly children: number;
@@ -70,7 +70,7 @@ export type SchedulerName = keyof typeof schedulers;
 // The keys of an object literal are those of its type.
 export const schedulerNames = Object.keys(schedulers) as readonly SchedulerName[];
 
-/** `start` identifies the claim, because a job that has stalled writes its log again. */
+/** `start` identifies the run, because a job that has stalled writes its log again. */
 export function logLine(start: number, line: number): string {
   return `start ${start}, line ${line}`;
 }

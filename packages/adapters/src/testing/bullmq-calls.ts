@@ -11,7 +11,7 @@ import {
 } from 'bullmq';
 import { type Call, longMs, type QueueName, type SeenJob, type State, states } from './bullmq-subject.ts';
 
-/** A job that exists or has existed. `token` is that of its claim. */
+/** A job that exists or has existed. `token` is that of its lock. */
 export type KnownJob = SeenJob & {
   readonly queue: QueueName;
   readonly id: string;
@@ -91,12 +91,12 @@ export class CallSource {
   /** The next call that may change something. */
   change(jobs: readonly KnownJob[]): Call {
     this.#jobs = jobs;
-    // A short queue lets jobs and whole flows reach their end.
+    // A short queue lets jobs and whole flows finish.
     const hasRoom =
       jobs.filter(({ state }) => !['removed', 'completed', 'failed'].includes(state)).length < this.#backlog;
     const kinds: [weight: number, topic: Topic | null, draw: () => Call | undefined][] = [
       [hasRoom ? 16 : 4, null, () => this.#add()],
-      [20, null, () => this.#claim()],
+      [20, null, () => this.#fetch()],
       [30, null, () => this.#letGo()],
       [5, null, () => this.#retry()],
       [hasRoom ? 12 : 1, 'flows', () => this.#flow()],
@@ -153,7 +153,7 @@ export class CallSource {
     return call ?? this.#onQueue(...random.pick(onQueue));
   }
 
-  /** Reads what the look after each call leaves out. */
+  /** The queries for everything that the comparison after each call leaves out. */
   finalQueries(jobs: readonly KnownJob[]): Call[] {
     const ofQueue: [string, ...unknown[]][] = [
       ['getMeta'],
@@ -179,7 +179,7 @@ export class CallSource {
     return this.#random.chance(this.#secondQueueShare) ? 'b' : 'a';
   }
 
-  /** Mostly a job that fits the call, and sometimes any, also one that has been removed. */
+  /** Usually picks a job that fits the call, and sometimes any job, even a removed one. */
   #job(fits: (job: KnownJob) => boolean = ({ state }) => state !== 'removed'): KnownJob | undefined {
     const jobs = this.#random.chance(0.1) ? this.#jobs : this.#jobs.filter(fits);
     return jobs.length === 0 ? undefined : this.#random.pick(jobs);
@@ -322,8 +322,8 @@ export class CallSource {
         );
   }
 
-  #claim(): Call {
-    // The token 0 claims without a lock, which lets `remove` and `clean` take an active job.
+  #fetch(): Call {
+    // The token 0 fetches without a lock, which lets `remove` and `clean` take an active job.
     const token = this.#draws('removal', 0.15) ? '0' : this.#random.pick(['t1', 't2']);
     const ready = this.#job(({ state }) => state === 'waiting' || state === 'prioritized');
     return {
@@ -486,7 +486,7 @@ export class CallSource {
       ['updateProgress', random.pick([0, 50, 'half', true, { done: 1 }])],
       ['updateData', random.pick(values)],
     ]);
-    // The same few jobs get most lines.
+    // Give most lines to the same few jobs, so that their logs grow long.
     return this.#onJob(
       this.#job((job) => this.#jobs.indexOf(job) < 3),
       method,

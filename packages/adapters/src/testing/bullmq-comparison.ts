@@ -161,8 +161,8 @@ export class Comparison {
       for (const state of states) {
         for (const id of seen[queue].ids[state] ?? []) {
           const [key, job] = [`${queue}:${id}`, seen[queue].jobs[id]];
-          const isClaimed = events[queue].some(({ event, jobId }) => event === 'active' && jobId === id);
-          const token = isClaimed ? call.token : before.get(key)?.token;
+          const isFetched = events[queue].some(({ event, jobId }) => event === 'active' && jobId === id);
+          const token = isFetched ? call.token : before.get(key)?.token;
           if (job)
             this.#known.set(key, { ...job, queue, id, state, token: state === 'active' ? token : undefined });
         }

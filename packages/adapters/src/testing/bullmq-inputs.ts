@@ -2,7 +2,7 @@
 import type { WorkerOptions } from 'bullmq';
 import { type Call, longMs } from './bullmq-subject.ts';
 
-/** A number moves the clock by so many milliseconds. */
+/** A step is a call, or a number of milliseconds by which the clock advances. */
 export type Step = Call | number;
 
 export type Input = {
@@ -27,14 +27,14 @@ const job = (id: string, method: string, ...args: unknown[]): Call => ({
 });
 const add = (jobId: string | undefined, options: object = {}): Call =>
   queue('add', 'n', {}, { jobId, ...options });
-const claim: Call = { on: 'worker', queue: 'a', method: 'getNextJob', args: ['t', { block: false }] };
+const fetchJob: Call = { on: 'worker', queue: 'a', method: 'getNextJob', args: ['t', { block: false }] };
 const complete = (id: string): Call => job(id, 'moveToCompleted', 1, 't', false);
 const error = Object.assign(new Error('boom'), { stack: 'stack' });
 const fail = (id: string): Call => job(id, 'moveToFailed', error, 't', false);
 const upsert = (id: unknown, rules: object, opts: object = {}): Call =>
   queue('upsertJobScheduler', id, rules, { opts });
 
-/** The jobs that a value is not meant for, by the states in which they are left. */
+/** Other jobs in the queue, which the tested value must not affect, by the state in which each should stay. */
 export const otherJobs = {
   completed: ['other-1', 'other-2', 'last'],
   failed: ['other-3', 'other-4'],
@@ -43,30 +43,30 @@ export const otherJobs = {
 
 export const firstSteps: readonly Step[] = [add('other-5', { delay: longMs }), 10];
 
-/** Shows that the queue still works. */
-export const lastSteps: readonly Step[] = [add('last', { lifo: true }), claim, complete('last')];
+/** These steps end every case, and show that the queue still works. */
+export const lastSteps: readonly Step[] = [add('last', { lifo: true }), fetchJob, complete('last')];
 
-/** For the values that can remove or rerun finished jobs. */
+/** Prepares finished jobs, for the values that can remove or rerun them. */
 const history: readonly Step[] = [
   queue(
     'addBulk',
     [1, 2, 3, 4].map((n) => ({ name: 'n', data: {}, opts: { jobId: `other-${n}` } })),
   ),
-  ...[1, 2].flatMap((n) => [claim, complete(`other-${n}`), 1]),
-  ...[3, 4].flatMap((n) => [claim, fail(`other-${n}`), 1]),
+  ...[1, 2].flatMap((n) => [fetchJob, complete(`other-${n}`), 1]),
+  ...[3, 4].flatMap((n) => [fetchJob, fail(`other-${n}`), 1]),
   10_000,
 ];
 
-const completing = (options: object): Step[] => [add('x', options), claim, complete('x')];
-const failing = (options: object): Step[] => [add('x', options), claim, fail('x')];
-const retrying = (options: object): Step[] => [...failing({ attempts: 2, ...options }), claim, 5_000, claim];
-const claiming: Step[] = [add('x'), add('y'), add('z'), claim, claim, claim];
+const completing = (options: object): Step[] => [add('x', options), fetchJob, complete('x')];
+const failing = (options: object): Step[] => [add('x', options), fetchJob, fail('x')];
+const retrying = (options: object): Step[] => [...failing({ attempts: 2, ...options }), fetchJob, 5_000, fetchJob];
+const fetching: Step[] = [add('x'), add('y'), add('z'), fetchJob, fetchJob, fetchJob];
 const logging = (options: object): Step[] => [
   add('x', options),
   ...['a', 'b', 'c', 'd'].map((line) => job('x', 'log', line)),
 ];
 const logs = queue('getJobLogs', 'x');
-const repeating = [claim, 5_000, claim, 17_000, claim, claim, queue('getJobSchedulers')];
+const repeating = [fetchJob, 5_000, fetchJob, 17_000, fetchJob, fetchJob, queue('getJobSchedulers')];
 const ranked = [add('w', { priority: -1 }), add('y', { priority: 2 }), add('z', { priority: 3 })];
 const counts = queue('getCountsPerPriority', [-2, -1, 0, 1, 2, 3]);
 const ttl = queue('getRateLimitTtl');
@@ -74,12 +74,12 @@ const ttl = queue('getRateLimitTtl');
 function family(options: object): Step[] {
   const children = [{ name: 'n', queueName: 'a', opts: { jobId: 'child' } }];
   const flow = { name: 'n', queueName: 'a', opts: { jobId: 'x', ...options }, children };
-  return [{ on: 'flows', queue: 'a', method: 'add', args: [flow] }, claim, complete('child')];
+  return [{ on: 'flows', queue: 'a', method: 'add', args: [flow] }, fetchJob, complete('child')];
 }
 
 function succeeding(options: object): Step[] {
   const deduplication = { id: 'd', keepLastIfActive: true };
-  return [add('x', { deduplication }), claim, add('y', { deduplication, ...options }), complete('x')];
+  return [add('x', { deduplication }), fetchJob, add('y', { deduplication, ...options }), complete('x')];
 }
 
 function inputsOf(kind: Input['kind'], rows: [string, number, Input['steps'], Input['worker']?][]): Input[] {
@@ -87,7 +87,7 @@ function inputsOf(kind: Input['kind'], rows: [string, number, Input['steps'], In
 }
 
 const limits = inputsOf('limit', [
-  ['attempts', 2, (attempts) => [...failing({ attempts }), claim]],
+  ['attempts', 2, (attempts) => [...failing({ attempts }), fetchJob]],
   ['removeOnComplete', 2, (removeOnComplete) => [...history, ...completing({ removeOnComplete })]],
   ['removeOnComplete.count', 2, (count) => [...history, ...completing({ removeOnComplete: { count } })]],
   ['removeOnFail.age', 60, (age) => [...history, ...failing({ removeOnFail: { age } })]],
@@ -99,13 +99,13 @@ const limits = inputsOf('limit', [
 ]);
 
 const options = inputsOf('option', [
-  ['delay', 300, (delay) => [add('x', { delay }), claim, 300, claim]],
+  ['delay', 300, (delay) => [add('x', { delay }), fetchJob, 300, fetchJob]],
   ['timestamp', startMs, (timestamp) => [add('x', { timestamp, delay: 20_000 })]],
-  ['priority', 2, (priority) => [...ranked, add('x', { priority }), counts, claim]],
+  ['priority', 2, (priority) => [...ranked, add('x', { priority }), counts, fetchJob]],
   ['a fixed backoff', 300, (delay) => retrying({ backoff: { type: 'fixed', delay } })],
   ['an exponential backoff', 300, (delay) => retrying({ backoff: { type: 'exponential', delay } })],
   ["a backoff's jitter", 1, (jitter) => retrying({ backoff: { type: 'fixed', delay: 0, jitter } })],
-  ["a parent's delay", 300, (delay) => [...family({ delay }), claim, 300, claim]],
+  ["a parent's delay", 300, (delay) => [...family({ delay }), fetchJob, 300, fetchJob]],
   ["a parent's priority", 2, (priority) => [...ranked.slice(1), ...family({ priority })]],
   ["a successor's delay", 300, (delay) => succeeding({ delay })],
   ["a successor's priority", 2, (priority) => succeeding({ priority })],
@@ -140,24 +140,24 @@ const options = inputsOf('option', [
   [
     "a template's priority",
     2,
-    (priority) => [upsert('s', { every: 5_000 }, { priority }), counts, claim, 5_000, ...ranked, claim],
+    (priority) => [upsert('s', { every: 5_000 }, { priority }), counts, fetchJob, 5_000, ...ranked, fetchJob],
   ],
   [
     'lockDuration',
     longMs,
-    () => [add('x'), claim, queue('remove', 'x'), complete('x')],
+    () => [add('x'), fetchJob, queue('remove', 'x'), complete('x')],
     (lockDuration) => (lockDuration === undefined ? {} : { lockDuration }),
   ],
   [
     'limiter.max',
     2,
-    () => [queue('rateLimit', longMs), add('w'), claim, queue('removeRateLimitKey'), ...claiming],
+    () => [queue('rateLimit', longMs), add('w'), fetchJob, queue('removeRateLimitKey'), ...fetching],
     (max) => ({ limiter: { max, duration: longMs } }),
   ],
   [
     'maxDataPoints',
     2,
-    () => [...completing({}), 200_000, add('y'), claim, complete('y'), queue('getMetrics', 'completed')],
+    () => [...completing({}), 200_000, add('y'), fetchJob, complete('y'), queue('getMetrics', 'completed')],
     (maxDataPoints) => ({ metrics: { maxDataPoints } }),
   ],
   ["a worker's age", 60, () => [...history, ...failing({})], (age) => ({ removeOnFail: { age } })],
@@ -171,7 +171,7 @@ const options = inputsOf('option', [
 ]);
 
 const calls = inputsOf('argument', [
-  ['limiter.duration', longMs, () => claiming, (duration) => ({ limiter: { max: 2, duration } })],
+  ['limiter.duration', longMs, () => fetching, (duration) => ({ limiter: { max: 2, duration } })],
   ["a worker's name", 7, () => completing({}), (name) => ({ name })],
   ["a job's name", 7, (name) => [queue('add', name, {})]],
   [
@@ -211,18 +211,18 @@ const calls = inputsOf('argument', [
     (id) => [upsert(id, { every: 5_000 }), ...repeating, queue('removeJobScheduler', id)],
   ],
   ["a scheduler's every", 5_000, (every) => [upsert('s', { every }), ...repeating]],
-  ['changeDelay', 300, (delay) => [add('x', { delay: 9_000 }), job('x', 'changeDelay', delay), claim]],
+  ['changeDelay', 300, (delay) => [add('x', { delay: 9_000 }), job('x', 'changeDelay', delay), fetchJob]],
   [
     'changePriority',
     2,
-    (priority) => [add('x'), job('x', 'changePriority', { priority }), ...ranked, counts, claim],
+    (priority) => [add('x'), job('x', 'changePriority', { priority }), ...ranked, counts, fetchJob],
   ],
   [
     'moveToDelayed',
     startMs + 20_000,
-    (time) => [add('x'), claim, job('x', 'moveToDelayed', time, 't'), claim],
+    (time) => [add('x'), fetchJob, job('x', 'moveToDelayed', time, 't'), fetchJob],
   ],
-  ['extendLock', longMs, (ms) => [add('x'), claim, job('x', 'extendLock', 't', ms), complete('x')]],
+  ['extendLock', longMs, (ms) => [add('x'), fetchJob, job('x', 'extendLock', 't', ms), complete('x')]],
   ['clearLogs', 1, (keep) => [...logging({}), job('x', 'clearLogs', keep), logs, job('x', 'log', 'e')]],
   ['addJobLog', 2, (keep) => [...logging({}), queue('addJobLog', 'x', 'e', keep), logs]],
   [
@@ -239,7 +239,7 @@ const calls = inputsOf('argument', [
     1,
     (max) => [
       queue('setGlobalConcurrency', max),
-      ...claiming,
+      ...fetching,
       queue('isMaxed'),
       queue('getGlobalConcurrency'),
     ],
@@ -247,9 +247,9 @@ const calls = inputsOf('argument', [
   [
     "setGlobalRateLimit's max",
     1,
-    (max) => [queue('setGlobalRateLimit', max, longMs), ...claiming, queue('getGlobalRateLimit')],
+    (max) => [queue('setGlobalRateLimit', max, longMs), ...fetching, queue('getGlobalRateLimit')],
   ],
-  ["setGlobalRateLimit's duration", longMs, (ms) => [queue('setGlobalRateLimit', 1, ms), ...claiming, ttl]],
+  ["setGlobalRateLimit's duration", longMs, (ms) => [queue('setGlobalRateLimit', 1, ms), ...fetching, ttl]],
   ['rateLimit', longMs, (ms) => [queue('rateLimit', ms), ttl]],
   ['getRateLimitTtl', 1, (max) => [queue('rateLimit', longMs), queue('getRateLimitTtl', max)]],
   ['getCountsPerPriority', 2, (priority) => [...ranked, queue('getCountsPerPriority', [priority])]],

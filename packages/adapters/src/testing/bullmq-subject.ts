@@ -39,7 +39,7 @@ export type Call = {
   readonly id?: string;
   readonly method: string;
   readonly args: readonly unknown[];
-  /** The token with which the call may claim a job. */
+  /** The token with which the call may fetch a job. */
   readonly token?: string;
 };
 
@@ -65,7 +65,7 @@ export type SeenQueue = {
 
 export type Setup = {
   readonly prefix: string;
-  /** The queues that the calls reach. Looking at one takes most of the test's time. */
+  /** The queues that the calls reach. Reading their jobs takes most of the test's time. */
   readonly used: readonly QueueName[];
   readonly connection: ConnectionOptions;
   readonly backend: BackendFactory;
@@ -231,8 +231,8 @@ export class Subject {
 }
 
 /**
- * What a claim has told the worker to wait for. Resets the rate limit, under which a worker would not ask its
- * backend again.
+ * Returns the delays that the last fetch has given the worker. Resets the worker's rate limit, because a limited
+ * worker would not ask its backend again.
  */
 function takeDelays(worker: object): { limited: number; dueAt: unknown } {
   const limitUntil = Reflect.get(worker, 'limitUntil') as number;

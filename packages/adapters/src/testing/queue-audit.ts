@@ -13,7 +13,7 @@ export type Tagged = { readonly unit: string; readonly size: number; readonly pa
 
 export type Limits = { readonly concurrency: number; readonly max: number; readonly durationMs: number };
 
-/** Names the holder of a claim. An audited processor returns this text, or throws it. */
+/** Names the holder of a lock. An audited processor returns this text, or throws it. */
 export function holderOf(token: string | undefined, attemptsStarted: number | undefined): string {
   return `${token}#${attemptsStarted}`;
 }

@@ -13,7 +13,7 @@ const anyMs = [300, 2_000, 7_000, 18_000];
 const stallingMs = [5_500, 7_000, 12_000];
 /**
  * Each run has these faults in a random order. A fault begins with a commit that writes to the folder `at`, so that it
- * leaves outcomes unknown. `holder` is a worker that has claimed a job, and `runner` is one whose processor has just
+ * leaves outcomes unknown. `holder` is a worker that has fetched a job, and `runner` is one whose processor has just
  * begun a job.
  */
 const faults = [
@@ -63,7 +63,7 @@ export class QueueUnderFaults {
   readonly #starts = new Map<TestProcess, (program: SimulatedProgram) => void>();
   readonly #programs: SimulatedProgram[] = [];
   readonly #adds = new Map<string, 'acknowledged' | 'refused' | 'unknown'>();
-  /** The ends that workers have reported, as `JOB STATE`. */
+  /** The completions and failures that workers have reported, as `JOB STATE`. */
   readonly #reported: string[] = [];
   /** The events that each listener has received, in the form of the audit. */
   readonly #heard: string[][] = [[], []];

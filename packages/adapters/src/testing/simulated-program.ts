@@ -19,7 +19,7 @@ type BackendOptions = Partial<QuorateBackendOptions>;
 
 const connection = {};
 
-/** A program that uses BullMQ in one life of a simulated process. After a restart, make another one. */
+/** A program that uses BullMQ in a simulated process. After the process restarts, make a new program. */
 export class SimulatedProgram {
   readonly process: TestProcess;
   /** What its queues, workers and listeners have emitted as `error`. */
@@ -36,7 +36,7 @@ export class SimulatedProgram {
     return new SimulatedProgram(cluster.startProcess(name), options);
   }
 
-  /** Calls of BullMQ must be made in here, or their timers are real. */
+  /** Runs code in the simulated process. Make all calls of BullMQ this way, or they use real timers. */
   run<Result>(code: () => Result): Result {
     return this.process.run(code);
   }

@@ -3,7 +3,10 @@ import type { TestContext } from 'node:test';
 import { type ClientSite, SimulatedConnection } from '@quorate/simulator/cluster';
 import type { TestProcess } from 'quorate/testing';
 
-/** Slows down processes of a test cluster. Make it before the cluster, and let a process send a request before you name it. */
+/**
+ * Slows down processes of a test cluster. Create it before the cluster. A process must have sent a request before you
+ * pass it to `delay` or `block`.
+ */
 export class SlowProcesses {
   readonly #sites = new Map<string, ClientSite>();
 
@@ -11,7 +14,7 @@ export class SlowProcesses {
     const sites = this.#sites;
     const prototype = SimulatedConnection.prototype as unknown as { socketForCall(): { site?: ClientSite } };
     const original = Reflect.get(prototype, 'socketForCall');
-    // A mock of the test runner would record each of very many calls.
+    // Patch the method by hand, because a mock of the test runner would record each of its very many calls.
     prototype.socketForCall = function (this: unknown) {
       const socket = original.call(this);
       if (socket.site !== undefined) sites.set(socket.site.name, socket.site);
