@@ -364,7 +364,9 @@ describe("the check for a dead BullMQ worker's jobs", () => {
         const { process, seen } = startWorker(cluster, 'living', async () => slow.block(process, computeMs), {
           stalledInterval: 2_000,
         });
-        await cluster.until(() => seen.stalled.length > 0 || seen.finished.length > 25, { withinMs: 900_000 });
+        await cluster.until(() => seen.stalled.length > 0 || seen.finished.length > 25, {
+          withinMs: 900_000,
+        });
         assert.deepEqual(seen.stalled, ['1']);
       });
     });

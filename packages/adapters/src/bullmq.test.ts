@@ -151,7 +151,8 @@ test('a finished job with many children and log lines leaves no key behind', asy
   const { name, flows, fetchJob, keys } = open(context);
   const defaultJobOptions = { removeOnComplete: true };
   await flows.add(flowOf(name, 150), { queuesOptions: { [name]: { defaultJobOptions } } });
-  for (let count = 0; count < 150; count += 1) await (await fetchJob()).moveToCompleted(count, 'token', false);
+  for (let count = 0; count < 150; count += 1)
+    await (await fetchJob()).moveToCompleted(count, 'token', false);
   const parent = await fetchJob();
   await Promise.all(Array.from({ length: 300 }, async (_, line) => parent.log(`line ${line}`)));
   await parent.moveToCompleted('done', 'token', false);
@@ -167,7 +168,8 @@ test('a lower retention removes more jobs than one commit can', async (context) 
       opts: { removeOnComplete: index < 120 ? false : 3 },
     })),
   );
-  for (let count = 0; count < 121; count += 1) await (await fetchJob()).moveToCompleted(count, 'token', false);
+  for (let count = 0; count < 121; count += 1)
+    await (await fetchJob()).moveToCompleted(count, 'token', false);
   while ((await queue.getCompletedCount()) > 3);
   assert.equal(await queue.getCompletedCount(), 3);
 });

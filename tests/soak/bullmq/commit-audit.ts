@@ -79,7 +79,10 @@ export class CommitAudit {
     attempts: new Check('a job gets exactly its attempts, and one more for each stall', 'jobs'),
     delays: new Check('no delayed job starts early', 'jobs'),
     whole: new Check('a flow or a bulk is stored whole, in one commit', 'flows and bulks'),
-    parents: new Check('a parent runs after its children, and reads all their results', 'starts and finishes'),
+    parents: new Check(
+      'a parent runs after its children, and reads all their results',
+      'starts and finishes',
+    ),
     stops: new Check('no scheduler stops', 'jobs with a successor'),
     doubles: new Check('no scheduler doubles', 'jobs'),
     rate: new Check('the rate limit holds', 'full windows'),
@@ -181,7 +184,10 @@ export class CommitAudit {
     if (!['active', 'stalled', 'completed', 'failed'].includes(event)) return;
     const job = this.jobs.get(name);
     if (job === undefined) return this.#observe(this.checks.finished, `the unknown job ${name} is ${event}`);
-    this.#observe(this.checks.finished, job.finish !== null && `${name} is ${event} after it has ${job.finish.state}`);
+    this.#observe(
+      this.checks.finished,
+      job.finish !== null && `${name} is ${event} after it has ${job.finish.state}`,
+    );
     if (event === 'stalled') this.#noteStall(job);
     else if (event === 'active') this.#checkStart(job);
     else this.#checkEnd(job, event, returnvalue?.[0] ?? parseFailure(failedReason));
@@ -216,7 +222,8 @@ export class CommitAudit {
     if (typeof run === 'string') return this.#observe(this.checks.attempts, `${name} has failed with ${run}`);
     const { data, opts, initial } = record;
     job.finish = { state, start: run.start };
-    if (job.lock !== null) this.finishesOf.set(job.lock.holder, (this.finishesOf.get(job.lock.holder) ?? 0) + 1);
+    if (job.lock !== null)
+      this.finishesOf.set(job.lock.holder, (this.finishesOf.get(job.lock.holder) ?? 0) + 1);
     this.#checkLargeEnd(job, state, run);
     const isHolder = run.start === starts - job.replacedStarts;
     this.#observe(this.checks.holder, !isHolder && `start ${run.start} of ${starts} has finished ${name}`);

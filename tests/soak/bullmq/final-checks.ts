@@ -59,7 +59,8 @@ export async function checkResults(directory: string, audit: CommitAudit): Promi
 export function checkSpecialWorkers(setup: Setup, audit: CommitAudit): readonly Check[] {
   const checkEnds = (title: string, worker: string): Check => {
     const check = new Check(`${worker} finishes jobs beside the other workers`, 'jobs');
-    for (const [process, count] of audit.finishesOf) if (titleOf(process) === title) check.observe(null, count);
+    for (const [process, count] of audit.finishesOf)
+      if (titleOf(process) === title) check.observe(null, count);
     return check;
   };
   const computing = checkEnds('computing', 'the computing worker');

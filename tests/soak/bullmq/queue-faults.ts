@@ -62,7 +62,10 @@ export class QueueFaults {
   async settle(): Promise<void> {
     const countSteps = async (): Promise<Map<string, number>> => {
       const steps = new Map(
-        schedulerNames.map((name) => [`the scheduler ${name}`, this.#audit.schedulers.get(name)?.finishes ?? 0]),
+        schedulerNames.map((name) => [
+          `the scheduler ${name}`,
+          this.#audit.schedulers.get(name)?.finishes ?? 0,
+        ]),
       );
       for (const { name, process, loads } of this.#deployment.running)
         for (const load of loads.filter((each) => each !== 'computing'))

@@ -339,12 +339,12 @@ export class QuorateBackend extends WorkingBackend implements IQueueBackend {
   }
 
   #fixEventsStart(): Promise<number> {
-    return (this.#eventsStart ??= this.readThroughOutages(this.ended, async (reader) => reader.revision()).catch(
-      (error: unknown) => {
-        this.#eventsStart = null;
-        throw error;
-      },
-    ));
+    return (this.#eventsStart ??= this.readThroughOutages(this.ended, async (reader) =>
+      reader.revision(),
+    ).catch((error: unknown) => {
+      this.#eventsStart = null;
+      throw error;
+    }));
   }
 
   #job(id: string | undefined): changes.JobName {

@@ -78,7 +78,9 @@ export abstract class WorkingBackend extends ReadingBackend {
 
   async waitForJob(seconds: number): Promise<WakeUp | null> {
     const { signal } = this.#blocking;
-    const wakeUp = await this.readThroughOutages(signal, async (reader) => waitForJob(reader, seconds * 1_000));
+    const wakeUp = await this.readThroughOutages(signal, async (reader) =>
+      waitForJob(reader, seconds * 1_000),
+    );
     // If the worker has begun to close, reject. After a normal return, BullMQ would fetch one more job.
     signal.throwIfAborted();
     return wakeUp;
@@ -153,7 +155,9 @@ export abstract class WorkingBackend extends ReadingBackend {
     token: string,
     { child }: MoveToWaitingChildrenOpts = {},
   ): Promise<boolean> {
-    return this.#commitFinish(id, token, (held) => awaitChildren(held, child && `${child.queue}:${child.id}`));
+    return this.#commitFinish(id, token, (held) =>
+      awaitChildren(held, child && `${child.queue}:${child.id}`),
+    );
   }
 
   async moveJobFromActiveToWait(id: string, token = noToken): Promise<number> {
@@ -175,7 +179,10 @@ export abstract class WorkingBackend extends ReadingBackend {
 
   async moveStalledJobsToWait(): Promise<string[]> {
     const { queues, queue } = this;
-    const { stalledInterval = workerDefaults.stalledInterval, maxStalledCount = workerDefaults.maxStalledCount } = this.settings;
+    const {
+      stalledInterval = workerDefaults.stalledInterval,
+      maxStalledCount = workerDefaults.maxStalledCount,
+    } = this.settings;
     this.#stalledCheck ??= new StalledCheck(
       {
         read: async (query) => queues.readInBackground(queue, query),
@@ -217,8 +224,7 @@ export abstract class WorkingBackend extends ReadingBackend {
       resolve(null);
       const [job] = (await call.result) ?? [];
       if (job)
-        await this.queues.submit(this.queue, 'producer', returnJob(this.#held(job.id, fetcher.token)))
-          .result;
+        await this.queues.submit(this.queue, 'producer', returnJob(this.#held(job.id, fetcher.token))).result;
     };
     // If the job cannot be put back, the check for stalled jobs finds it.
     const onAbort = (): void => void Promise.allSettled([giveUp()]);

@@ -59,7 +59,12 @@ const history: readonly Step[] = [
 
 const completing = (options: object): Step[] => [add('x', options), fetchJob, complete('x')];
 const failing = (options: object): Step[] => [add('x', options), fetchJob, fail('x')];
-const retrying = (options: object): Step[] => [...failing({ attempts: 2, ...options }), fetchJob, 5_000, fetchJob];
+const retrying = (options: object): Step[] => [
+  ...failing({ attempts: 2, ...options }),
+  fetchJob,
+  5_000,
+  fetchJob,
+];
 const fetching: Step[] = [add('x'), add('y'), add('z'), fetchJob, fetchJob, fetchJob];
 const logging = (options: object): Step[] => [
   add('x', options),

@@ -133,7 +133,9 @@ export class RedisQueue {
   ): AsyncGenerator<[Item, Replies], void> {
     for (let next = 0; next < items.length; ) {
       const page = items.slice(next, next + pageItems);
-      const groups = await this.#run(page.map((item) => commandsOf(item).map((each) => this.#toArguments(each))));
+      const groups = await this.#run(
+        page.map((item) => commandsOf(item).map((each) => this.#toArguments(each))),
+      );
       for (const replies of groups) yield [items[next++] as Item, replies as Replies];
     }
   }

@@ -128,7 +128,14 @@ export class Renewals {
     mayWait: boolean,
   ): Promise<boolean> {
     this.#locks.delete(id);
-    this.#locks.set(id, { id, token, number: ++this.#fetchCount, sinceMs, durationMs, finishConflicts: null });
+    this.#locks.set(id, {
+      id,
+      token,
+      number: ++this.#fetchCount,
+      sinceMs,
+      durationMs,
+      finishConflicts: null,
+    });
     if (this.#locks.size > spareLocksMax + (this.#settings.concurrency ?? 1))
       this.#locks.delete(this.#locks.keys().next().value as string);
     // The locks of short jobs are never renewed, so a quick fetch also counts as proof that the stretching can stop.
@@ -211,7 +218,10 @@ export class Renewals {
    * Whether a call that finishes the job is pending, and has not conflicted for so long that the job is left to stall.
    */
   isFinishing(id: string): boolean {
-    return (this.#locks.get(id)?.finishConflicts?.lostMs ?? Infinity) < conflictingLockDurationsMax * this.lockDuration;
+    return (
+      (this.#locks.get(id)?.finishConflicts?.lostMs ?? Infinity) <
+      conflictingLockDurationsMax * this.lockDuration
+    );
   }
 
   #find(id: string, token: string | undefined): HeldLock | undefined {
@@ -262,7 +272,9 @@ export class Renewals {
     const waitedMs = oldestCall === undefined ? 0 : performance.now() - oldestCall.sinceMs;
     const wantsAll = this.#followsLateCall || waitedMs > lockDuration / 8;
     const wanted = [...this.#locks.values()].filter(({ id, number, finishConflicts }) =>
-      finishConflicts === null ? wantsAll || (oldestCall !== undefined && number > this.#started) : this.isFinishing(id),
+      finishConflicts === null
+        ? wantsAll || (oldestCall !== undefined && number > this.#started)
+        : this.isFinishing(id),
     );
     // A renewal makes the worker's pending commit for that job conflict. So renew all locks as soon as one is due: that
     // spoils one commit, and not one for each job.

@@ -91,7 +91,8 @@ export class StalledCheck {
       const pauseMs = performance.now();
       await pause(probeIntervalMs, signal);
       const wasBlocked = performance.now() - pauseMs > probeIntervalMs + probeCreditMaxMs;
-      if (wasBlocked && this.#mayPauseFetching && this.#outageMs > startMs) this.#access.fetchPause.request(this);
+      if (wasBlocked && this.#mayPauseFetching && this.#outageMs > startMs)
+        this.#access.fetchPause.request(this);
     }
     this.#access.fetchPause.withdraw(this);
   }

@@ -66,7 +66,11 @@ export async function prefetchNextJob(
   await Promise.allSettled([load(), queue.first('delayed', 1)]);
 }
 
-export async function fetchNext(queue: JobTable, fetcher: Fetcher, mustDecide: boolean): Promise<Fetched | null> {
+export async function fetchNext(
+  queue: JobTable,
+  fetcher: Fetcher,
+  mustDecide: boolean,
+): Promise<Fetched | null> {
   const { tx } = queue;
   const meta = await queue.meta();
   const dueAt = await promoteDue(queue);

@@ -106,7 +106,10 @@ async function prefetchParent(child: Job): Promise<void> {
  * Completes or fails a job, and applies `removeOnComplete` or `removeOnFail`. Resolves to true if more old jobs may
  * have to be removed than this commit has removed.
  */
-async function moveToFinished(job: Job, { state, token, changes, retention, attemptsMax }: Finish): Promise<boolean> {
+async function moveToFinished(
+  job: Job,
+  { state, token, changes, retention, attemptsMax }: Finish,
+): Promise<boolean> {
   const { queue, id } = job;
   const subject = { command: 'moveToFinished', job: id };
   if (state === 'completed') {

@@ -32,7 +32,8 @@ export class Contention {
 
   note(result: CommitResult): void {
     this.#last = result;
-    this.#uncontendedCommits = result === 'cached' || result === 'uncontended' ? this.#uncontendedCommits + 1 : 0;
+    this.#uncontendedCommits =
+      result === 'cached' || result === 'uncontended' ? this.#uncontendedCommits + 1 : 0;
     this.#cachedCommits = result === 'cached' ? this.#cachedCommits + 1 : 0;
   }
 }

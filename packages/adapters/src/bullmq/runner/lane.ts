@@ -2,7 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type QuorateClient, QuorateError } from '@quorate/client';
 import { SendQueue } from '@quorate/client/internal';
 import type { QueueKeys } from '../store/layout.ts';
-import { batchOperationsMax, batchWeightMax, type QueueOperation, weightOf } from '../store/queue-transaction.ts';
+import {
+  batchOperationsMax,
+  batchWeightMax,
+  type QueueOperation,
+  weightOf,
+} from '../store/queue-transaction.ts';
 import { type Attempt, type Batch, commitBatch, type LaneMemory } from './commit.ts';
 import { isTransient, pauseAfter, type ProducerTimeouts, throughOutages, withinTime } from './outages.ts';
 import { hasCommitted } from './receipts.ts';
