@@ -54,3 +54,21 @@ test('a stretched lock skips a renewal only while it outlasts that renewal', asy
   await extend();
   assert.equal(state.writes, 4);
 });
+
+test('when one lock is due, a newer one is renewed in the same request', async (context) => {
+  let nowMs = 0;
+  context.mock.method(performance, 'now', () => nowMs);
+  const requests: string[][] = [];
+  const renew = async (locks: readonly { id: string }[]): Promise<boolean[]> => {
+    requests.push(locks.map(({ id }) => id));
+    return locks.map(() => true);
+  };
+  const closing = new AbortController();
+  context.after(() => closing.abort());
+  const renewals = new Renewals({ renew }, { lockDuration }, closing.signal);
+  await renewals.add('old', { token: 'token', lockDuration, sinceMs: nowMs }, true);
+  nowMs = 0.6 * lockDuration;
+  await renewals.add('new', { token: 'token', lockDuration, sinceMs: nowMs }, true);
+  renewals.noteCall(0);
+  assert.deepEqual(requests, [['old', 'new']]);
+});
