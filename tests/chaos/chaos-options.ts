@@ -6,6 +6,10 @@ export type ChaosOptions = {
   /** The duration of the faults. */
   readonly minutes: number;
   readonly members: number;
+  /** How many of the members run the latest release instead of this checkout. */
+  readonly oldMembers: number;
+  /** `calls` are reads, writes and watches. With `locks`, processes contend for one lock. */
+  readonly workload: 'calls' | 'locks';
   /** How many keys are written before the faults, beside the few that clients use. */
   readonly keys: number;
   readonly seed: number;
@@ -30,6 +34,12 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
     .option('--minutes <minutes>', 'how long faults go on', minutesOf, 1)
     .addOption(
       new Option('--members <count>').choices(['1', '3', '5', '7', '9']).default('3').argParser(String),
+    )
+    .option('--old-members <count>', 'how many of them run the latest release', integerOf, 0)
+    .addOption(
+      new Option('--workload <kind>', 'reads, writes and watches, or processes that contend for one lock')
+        .choices(['calls', 'locks'])
+        .default('calls'),
     )
     .option('--keys <count>', 'fills the store first, with values of 256 bytes', integerOf, 0)
     .option('--seed <seed>', 'draws faults and calls (default: a random one, which is printed)', integerOf)
@@ -60,6 +70,11 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
   if (rest.faults === 'power-loss' ? rest.dryRun : command.getOptionValueSource('losses') === 'cli') {
     command.error('error: only --faults power-loss has --losses, and it has no --dry-run.');
   }
+  if (rest.faults === 'power-loss' && (rest.oldMembers > 0 || rest.workload !== 'calls')) {
+    command.error('error: --faults power-loss has neither --old-members nor --workload.');
+  }
+  if (rest.oldMembers > Number(members)) command.error('error: --old-members must be at most --members.');
+  if (rest.workload === 'locks' && rest.keys > 0) command.error('error: --workload locks has no --keys.');
   const needy =
     rest.faults === faultKinds || rest.faults === 'power-loss'
       ? undefined
@@ -78,6 +93,8 @@ export function commandOf(options: ChaosOptions): string {
     'npm run chaos --',
     faults === 'power-loss' ? `--losses ${options.losses}` : `--minutes ${options.minutes}`,
     `--members ${options.members}`,
+    ...(options.oldMembers > 0 ? [`--old-members ${options.oldMembers}`] : []),
+    ...(options.workload === 'locks' ? ['--workload locks'] : []),
     `--keys ${options.keys}`,
     `--seed ${options.seed}`,
     `--engine ${options.engine}`,

@@ -1,14 +1,15 @@
 import { join } from 'node:path';
-import { clientsParty, LinkProxy, Network, PreciseClock } from '@quorate/bench';
+import type { Network } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
 import { seededRandom } from '@quorate/raft/testing';
 import { drawWorkload, type WorkloadPlan } from '@quorate/simulator';
 import { eventually } from '../system/harness/eventually.ts';
-import { TestCluster } from '../system/harness/test-cluster.ts';
+import type { TestCluster } from '../system/harness/test-cluster.ts';
 import { Auditor } from './auditor.ts';
 import { Ballast, ballastPrefix } from './ballast.ts';
 import { CallHistory } from './call-history.ts';
 import { ChaosClient } from './chaos-client.ts';
+import { startChaosCluster } from './chaos-cluster.ts';
 import type { ChaosOptions } from './chaos-options.ts';
 import { ChaosWatcher, judgeWatchers } from './chaos-watcher.ts';
 import { FaultInjector } from './fault-injector.ts';
@@ -49,16 +50,6 @@ export type ChaosOutcome = {
   readonly figures: ChaosFigures;
   readonly history: CallHistory;
 };
-
-/** Fast heartbeats and a short log, so that a member needs a snapshot after a second of absence. */
-const memberFlags = [
-  '--heartbeat-interval=50',
-  '--snapshot-count=100',
-  '--snapshot-catchup-entries=10',
-  '--log-level=info',
-];
-
-const mortalThreads = new URL('./mortal-threads.ts', import.meta.url).href;
 
 /** The number of clients for each single member, and of clients that use all members. */
 const clientsPerMember = 2;
@@ -140,32 +131,7 @@ export class ChaosRun implements AsyncDisposable {
     wrap: (access: StoreAccess) => StoreAccess = (access) => access,
   ): Promise<ChaosRun> {
     await using stack = new AsyncDisposableStack();
-    const network = new Network(stack.use(new PreciseClock()));
-    const cluster = await TestCluster.prepare({
-      members: options.members,
-      electionTimeoutMs: 500,
-      flags: [
-        ...memberFlags,
-        `--engine=${options.engine}`,
-        `--replication=${options.replication}`,
-        `--reads=${options.reads}`,
-      ],
-      environment: { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${mortalThreads}` },
-      exposePeer: async (name, port) => stack.use(await LinkProxy.forPeers(network, name, port)).port,
-    });
-    stack.use(cluster);
-    const doors: string[] = [];
-    for (const { name, plan } of cluster.members) {
-      const proxy = await LinkProxy.forDialler(network, name, plan.clientPort, clientsParty);
-      doors.push(stack.use(proxy).endpoint);
-    }
-    for (const member of cluster.members) {
-      member.start();
-    }
-    await cluster.leader();
-    for (const member of cluster.members) {
-      network.introduce((await cluster.status(member)).memberId, member.name);
-    }
+    const { cluster, network, doors } = await startChaosCluster(options, stack);
     const ballast = await Ballast.write(cluster.client, options.keys);
     await checkBallast(cluster, ballast); // The faults begin when all members have it.
     // From now on the proxies can identify the members that connect.
@@ -294,7 +260,7 @@ async function checkBallast(cluster: TestCluster, ballast: Ballast): Promise<voi
   for (const member of cluster.running) await cluster.onlyThrough(member, (client) => ballast.check(client));
 }
 
-async function problemOf(work: Promise<void>): Promise<string | null> {
+export async function problemOf(work: Promise<void>): Promise<string | null> {
   try {
     await work;
     return null;

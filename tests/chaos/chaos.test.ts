@@ -13,6 +13,8 @@ import type { StoreAccess } from './store-access.ts';
 const options: ChaosOptions = {
   minutes: 1,
   members: 1,
+  oldMembers: 0,
+  workload: 'calls',
   keys: 300,
   seed: 1,
   engine: 'memory',

@@ -1,6 +1,7 @@
 import { checkoutCommit, ProgressBar } from '@quorate/simulator';
 import { type ChaosOptions, commandOf, parseChaosOptions } from './chaos-options.ts';
 import { type ChaosFigures, type ChaosOutcome, ChaosRun } from './chaos-run.ts';
+import { runLockChaos } from './locks/lock-chaos.ts';
 import { runPowerLosses } from './power/power-losses.ts';
 import { missingVolatileDisks } from './power/volatile-disk.ts';
 import { drawSchedule, type Fault, faultText } from './schedule.ts';
@@ -26,7 +27,21 @@ if (options.faults === 'power-loss') {
     durationMs: options.minutes * 60_000,
     kinds: options.faults,
   });
-  process.exitCode = options.dryRun ? printSchedule(faults) : await chaos(options, faults);
+  const run = options.workload === 'locks' ? lockChaos : chaos;
+  process.exitCode = options.dryRun ? printSchedule(faults) : await run(options, faults);
+}
+
+async function lockChaos(chosen: ChaosOptions, schedule: readonly Fault[]): Promise<0 | 1> {
+  console.log(`${commandOf(chosen)}  (commit ${checkoutCommit()})`);
+  const { checks, writes, kept } = await runLockChaos(chosen, schedule, (line) => console.log(`  ${line}`));
+  console.log(`\nfenced writes: ${[...writes].map(([name, count]) => `${name} ${count}`).join(', ')}`);
+  for (const { property, problem } of checks) {
+    console.log(problem === null ? `ok: ${property}` : `VIOLATED: ${property}\n${problem}`);
+  }
+  if (kept !== null) console.log(`data and logs are in ${kept}`);
+  const failed = checks.filter(({ problem }) => problem !== null).length;
+  console.log(`${checks.length - failed} passed, ${failed} failed`);
+  return failed === 0 ? 0 : 1;
 }
 
 async function powerLosses(chosen: ChaosOptions): Promise<0 | 1 | 2> {

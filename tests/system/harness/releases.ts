@@ -25,6 +25,9 @@ const releases = [
   { commit: 'c562569a', version: 6 },
 ] as const;
 
+/** The commit of the latest release. */
+export const latestRelease: string = releases.at(-1)?.commit ?? '';
+
 const choice = process.env['QUORATE_TEST_RELEASES'];
 /** Those that the tests take: all, or by `QUORATE_TEST_RELEASES` only the `latest` one, or only the `older` ones. */
 export const earlierReleases = releases.slice(
