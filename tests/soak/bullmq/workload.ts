@@ -15,9 +15,9 @@ export const oldRelease = '730d4367';
 export const largeFlowChildren = 300;
 export const longLogLines = 2_000;
 /** The computing worker blocks its event loop this long for each job. */
-export const computingMs = 2_000;
-/** Its two jobs can block it for four seconds in a row, and a renewal needs two round trips after that. */
-export const computingLockDurationMs = 15_000;
+export const computingMs = 3_000;
+/** Its two jobs can block it for twice that time in a row, and a renewal needs two round trips after that. */
+export const computingLockDurationMs = 7.5 * computingMs;
 
 /** The limit of the queue `limited`. */
 export const rateLimit = { max: 2, duration: 1_000 } as const;

@@ -5,6 +5,9 @@ import type { RandomStream } from '@quorate/raft/testing';
 const atOnce = 6;
 const stayMeanMs = 1_500;
 const pauseMeanMs = 500;
+const shortCalls = 20;
+const resumedWatches = 10;
+const resumeMaxRevisions = 2_000;
 
 type Visit = (client: QuorateClient) => Promise<void>;
 
@@ -22,6 +25,8 @@ export class Visitors {
     (client) => this.#forgetLease(client),
     (client) => this.#lock(client),
     (client) => this.#readEverything(client),
+    (client) => this.#endAtOnce(client),
+    (client) => this.#resumeWatches(client),
   ];
   #latestToken = 0;
   #stopping = false;
@@ -96,6 +101,36 @@ export class Visitors {
     }
     this.#latestToken = Math.max(this.#latestToken, lock.fencingToken);
     await sleep(this.#random.exponential(100));
+  }
+
+  /** Locks and watches that end before the member has answered all their requests. */
+  async #endAtOnce(client: QuorateClient): Promise<void> {
+    for (let count = 0; count < shortCalls; count += 1) {
+      await client.watch({ prefix: 'soak/steady/' }).close();
+      await client.lock('soak/short-lock', () => undefined, { waitMs: 10_000 });
+    }
+  }
+
+  /** Watches that begin at old revisions must get a put that was acknowledged before. Some are closed while they catch up. */
+  async #resumeWatches(client: QuorateClient): Promise<void> {
+    const key = `soak/resumed/${this.#random.between(1, 10)}`;
+    const { revision } = await client.put(key, 'latest');
+    const resume = async (): Promise<void> => {
+      const startRevision = Math.max(1, revision - this.#random.between(0, resumeMaxRevisions));
+      const range = this.#random.pick([{ key }, { prefix: 'soak/resumed/' }, { prefix: 'soak/' }]);
+      await using watch = client.watch(range, { startRevision });
+      const closesEarly = this.#random.chance(0.3);
+      for await (const { entry } of watch) {
+        if (closesEarly || (entry.modRevision === revision && entry.keyText() === key)) return;
+        if (entry.modRevision < startRevision || entry.modRevision > revision) {
+          this.problems.push(
+            `a watch from ${startRevision} got ${entry.modRevision} before the put at ${revision}`,
+          );
+          return;
+        }
+      }
+    };
+    await Promise.all(Array.from({ length: resumedWatches }, resume));
   }
 
   async #readEverything(client: QuorateClient): Promise<void> {
