@@ -231,6 +231,16 @@ test('a change of a session survives concurrent saves that change nothing', asyn
   assert.equal((await get('a'))?.visits, 1);
 });
 
+test('the later of two concurrent saves wins, even if it equals the stored session', async () => {
+  const { store, get, set } = open();
+  const compareAndSet = promisify(store.compareAndSet.bind(store));
+  const dataOf = (visits: number) =>
+    ({ cookie: cookieFor(hourMs), visits, __fastifySessionMetadata: { generation: 'one' } }) as Visit;
+  await set('a', dataOf(0));
+  await Promise.all([1, 0].map(async (visits) => compareAndSet('a', 'one', dataOf(visits))));
+  assert.equal((await get('a'))?.visits, 0);
+});
+
 test('concurrent saves of one session share a write, and those of an old generation fail', async () => {
   const { store, prefix, get, set } = open();
   const compareAndSet = promisify(store.compareAndSet.bind(store));

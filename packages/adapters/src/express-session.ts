@@ -166,8 +166,8 @@ export class QuorateSessionStore extends session.Store {
         return true;
       });
       const items = saves.filter((_, index) => areAccepted[index]).map((save) => save.item);
-      // Fastify also saves a session that a request has not changed. Such a save must not undo a concurrent change.
-      const item = items.findLast((each) => !haveSameContent(parse(stored), parse(each))) ?? items.at(-1);
+      // The last save wins, unless it repeats an earlier one: Fastify also saves a session that a request has not changed.
+      const item = [...new Map(items.map((each) => [contentOf(parse(each)), each])).values()].at(-1);
       // The parallel requests of a page all prolong its session. One write is enough.
       if (item === undefined || (attempt > 1 && isSameSave(parse(stored), parse(item)))) return areAccepted;
       if ((await this.#space.putIf(stored.revision, item)) !== null) return areAccepted;
@@ -239,14 +239,13 @@ function generationOf({ sid, text }: Pick<StoredSession, 'sid' | 'text'>): strin
 /** Whether two sessions differ only in their dates, by less than a second. */
 function isSameSave(one: SessionData, other: SessionData): boolean {
   const isSameDate = Math.abs((expiryOf(one) || 0) - (expiryOf(other) || 0)) < 1_000;
-  return isSameDate && haveSameContent(one, other);
+  const hasSameData = isDeepStrictEqual({ ...one, cookie: null }, { ...other, cookie: null });
+  return isSameDate && hasSameData && haveSameCookie(one, other);
 }
 
-/** Ignores the cookie's date. */
-function haveSameContent(one: SessionData, other: SessionData): boolean {
-  return (
-    haveSameCookie(one, other) && isDeepStrictEqual({ ...one, cookie: null }, { ...other, cookie: null })
-  );
+/** A text that is equal for saves of the same session that differ only in their cookies' dates. */
+function contentOf(data: SessionData): string {
+  return JSON.stringify([{ ...data, cookie: attributesOf(data) }, Math.round(maxAgeOf(data) / 1_000)]);
 }
 
 function parse({ text }: Pick<StoredSession, 'text'>): SessionData {
