@@ -106,7 +106,7 @@ function toOperation(value: unknown, path: string): Operation {
 /** Refuses a mixture of forms, because the ignored fields would have narrowed the deletion. */
 function toDeletedRange(value: unknown, path: string): KeyRange {
   const { key, prefix, from, to } = toFields(value, path, ['key', 'prefix', 'from', 'to']);
-  if ([key, prefix, from ?? to].filter((form) => form !== undefined).length > 1)
+  if ([key, prefix, from ?? to].filter((form) => form !== undefined && form !== null).length > 1)
     throw usageError(`${path} must have only one of key, prefix, and from with to`);
   return toRange(value, path);
 }

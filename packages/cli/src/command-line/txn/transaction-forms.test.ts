@@ -108,6 +108,12 @@ test('an error in the text form names the line', () => {
   }
 });
 
+test('a deletion in the JSON form ignores the unused fields that a serializer writes as null', () => {
+  const parse = (range) => parseTransactionJson(`{"then":[{"delete":${JSON.stringify(range)}}]}`);
+  assert.deepEqual(parse({ prefix: 'd/', key: null, from: null, to: null }), parse({ prefix: 'd/' }));
+  assert.deepEqual(parse({ key: 'd/a', to: null }), parse({ key: 'd/a' }));
+});
+
 test('an error in the JSON form names the field', () => {
   for (const [text, message] of [
     ['{', /^the transaction is not valid JSON/],
