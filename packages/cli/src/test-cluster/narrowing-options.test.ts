@@ -73,6 +73,7 @@ test('a deletion accepts shared options that narrow nothing', async () => {
       const query = { from: 'a/', to: 'b', keysOnly: true };
       const neutral = { limit: Infinity, after: undefined, revision: 0, maxModRevision: null, pageSize: 1 };
       assert.deepEqual(await remove({ prefix }, neutral), ['b/1']);
+      assert.deepEqual(await remove({ prefix }, { after: '' }), ['b/1']);
       assert.deepEqual(await remove(query, query), ['b/1']);
       assert.deepEqual(await remove({ from: 'a/', to: 'b' }, { from: Buffer.from('a/'), to: 'b' }), ['b/1']);
       assert.deepEqual(await remove({ key: 'a/1' }, { limit: 20, revision: 2 }), keys.slice(1));
@@ -118,7 +119,10 @@ test('a read of a range refuses the cursor, unless its range continues there', a
         assert.equal((await read({ prefix }, { after: undefined })).length, 3);
         assert.equal((await read({ from: `${after}\0` }, { after })).length, 2);
         assert.equal((await read({ from: prefix, to: after }, { after })).length, 1);
+        assert.equal((await read({ prefix }, { after: '' })).length, 3);
+        assert.equal((await read({ from: `${after}\0` }, { after: '2' })).length, 2);
       }
+      assert.equal(await client.values(prefix).count({ after: '2' }), 3);
     });
   });
 });

@@ -10,9 +10,9 @@ import { QuorateError } from '../quorate-error.ts';
 import { boundNames, checkRange, type KeyRange, nextKey } from './key-range.ts';
 
 /** The options that narrow a read, each with its value that narrows nothing. */
-const narrowingOptions: readonly (readonly [name: string, neutral?: number])[] = [
+const narrowingOptions: readonly (readonly [name: string, neutral: number | string])[] = [
   ['limit', Infinity],
-  ['after'],
+  ['after', ''],
   ['revision', 0],
   ['minModRevision', 0],
   ['maxModRevision', Infinity],
@@ -55,8 +55,12 @@ export function checkDeletion(where: string, range: KeyRange, options: unknown):
 /** Throws `invalid-argument` if a read of a range gets the cursor `after`, unless the range continues there already. */
 export function checkCursor(where: string, range: KeyRange, options: unknown): void {
   const after = fieldOf(options, 'after') ?? fieldOf(range, 'after');
-  if (!isGiven(after) || isSameKey(fieldOf(range, 'to'), after)) return;
-  if (isKey(after) && isSameKey(fieldOf(range, 'from'), nextKey(toBytes(after)))) return;
+  if (!isGiven(after) || after === '') return;
+  if (isKey(after)) {
+    // The cursor may lack the range's prefix, like that of a typed view.
+    const cursor = toBytes(after);
+    if (endsWith(fieldOf(range, 'to'), cursor) || endsWith(fieldOf(range, 'from'), nextKey(cursor))) return;
+  }
   const advice =
     "Begin the range behind the last key, with { from: lastKey + '\\0', to }, or use values(prefix).list({ after }).";
   throw refusal(where, 'after', advice);
@@ -72,6 +76,10 @@ function fieldOf(object: unknown, name: string): unknown {
 
 function isKey(value: unknown): value is string | Uint8Array {
   return typeof value === 'string' || isBytes(value);
+}
+
+function endsWith(key: unknown, suffix: Uint8Array): boolean {
+  return isKey(key) && isSameKey(toBytes(key).subarray(-suffix.length), suffix);
 }
 
 function isSameKey(one: unknown, other: unknown): boolean {
