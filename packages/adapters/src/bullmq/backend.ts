@@ -43,8 +43,8 @@ type FlowEntry = {
 };
 
 /**
- * The most jobs that one commit adds. Hardly more would fit its size limit, so a larger flow is refused before any work
- * is done.
+ * The most jobs that one commit adds, since many more would exceed a commit's size limit. A larger `addBulk` is split
+ * into several commits. A larger flow is refused, because a flow must be one commit.
  */
 const bulkMax = 4_096;
 

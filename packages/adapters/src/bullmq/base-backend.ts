@@ -19,9 +19,7 @@ export const shutdownWaitMs = 1_000;
 /** The options of BullMQ's `Queue` or `Worker`. A running worker can change some of them, such as `concurrency`. */
 export type QueueSettings = Partial<Omit<WorkerOptions, 'connection'>>;
 
-/**
- * A pending call that `close` waits for. Only a call that was submitted to a `Lane` has `withdraw`, which cancels it.
- */
+/** A pending call that `close` waits for. Only a write has `withdraw`, which cancels it. */
 export type TrackedCall<Result> = Pick<Call<Result>, 'result'> & Partial<Pick<Call<Result>, 'withdraw'>>;
 
 /** The base class of the backend. It knows the queue's name, sends reads and writes, and cancels them at `close`. */
@@ -129,7 +127,10 @@ export abstract class BaseBackend extends EventEmitter {
     return this.ended.aborted ? 'producer' : this.#role;
   }
 
-  /** Commits an operation after all earlier operations of that queue and role, and resolves to its result. */
+  /**
+   * Commits an operation, and resolves to its result. A producer's writes to one queue keep their order, and so do a
+   * worker's.
+   */
   protected async submit<Result>(
     operation: QueueOperation<Result>,
     queue: QueueKeys = this.queue,
@@ -152,8 +153,8 @@ export abstract class BaseBackend extends EventEmitter {
   }
 
   /**
-   * Runs a query after all earlier writes have settled, so that it sees them. `weigh` returns the query's size for
-   * `ReadGate`.
+   * Runs a query after all earlier writes have settled, so that it sees them. Only a limited number of reads run at
+   * once, and `weigh` returns how many the query counts as.
    */
   protected async read<Result>(
     query: (reader: QueueReader) => Promise<Result>,

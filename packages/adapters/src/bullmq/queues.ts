@@ -22,12 +22,15 @@ export type Role = 'producer' | 'worker';
 const trimmingEvents = 1_000;
 /** BullMQ's default for `streams.events.maxLen`, the number of events that a queue keeps. */
 const defaultEventsMax = 10_000;
-/** A lane is removed when it is idle. The caches of the most recently used lanes are kept, up to this number. */
+/**
+ * A queue's `Lane`, which batches its writes, is removed when it is idle. The read caches of this many recently used
+ * lanes are kept.
+ */
 const rememberedLanesMax = 64;
 
 /**
- * The state that all backends of one factory share: a `Lane` for each queue and role with pending writes, and the
- * background cleanups that remove old events and finished jobs.
+ * The state that all backends of one factory share: the pending writes of each queue, and the background cleanups that
+ * remove old events and finished jobs.
  */
 export class Queues {
   readonly client: QuorateClient;
@@ -41,7 +44,7 @@ export class Queues {
     producer: new ReadGate('reject'),
     worker: new ReadGate('wait'),
   };
-  /** Counts the submitted operations, so that `KeyBatches` can tell whether a write came between two reads. */
+  /** Counts the writes that have been submitted. Two reads may share a request only if no write came between them. */
   writeCount = 0;
   readonly #timeouts: ProducerTimeouts;
   readonly #lanes = new Map<string, Lane>();
@@ -105,8 +108,8 @@ export class Queues {
   }
 
   /**
-   * Called after `count` events were written. Starts a trimming of old events at random, because with a counter, a
-   * process that adds only a few jobs would never trim.
+   * Called after `count` events were written. Now and then, at random, it starts to trim old events. A counter would
+   * not do, because a short-lived process that adds a few jobs would never reach it.
    */
   noteEvents(queue: QueueKeys, count: number, keep?: number): void {
     if (Math.random() * trimmingEvents >= count) return;

@@ -88,8 +88,8 @@ export async function closeQueues(
   const closedAt = await commit(
     store,
     queues.map((keys) => compare({ prefix: keys.root }, 'modRevision', '<', revision + 1)),
-    // Write `counters` too, because a large flow does not check the `meta` of all its queues, but does check their
-    // `counters`.
+    // Write `counters` too, so that a concurrent `FlowProducer.add` fails. The commit of a very large flow checks the
+    // `counters` of all its queues, but not every `meta`.
     queues.flatMap((keys) => [operation.put(keys.meta, meta), operation.put(keys.counters, counters)]),
   );
   return queues.map((keys) => {
@@ -113,8 +113,8 @@ export async function commit(
 }
 
 /**
- * Writes the keys of a closed queue. Each commit checks `guards`, which fail once another `copyQueues` or `abandonCopy`
- * has taken the queue over.
+ * Writes the keys of a queue while the copy keeps workers and producers out of it. Each commit checks `guards`, which
+ * fail once another `copyQueues` or `abandonCopy` has taken the queue over.
  */
 export class ClosedQueue {
   readonly keys: QueueKeys;

@@ -16,7 +16,7 @@ export type CopyQueuesOptions = AdapterOptions & {
   readonly from: readonly SourceQueue[];
   /** Called after every 1,000 jobs, and at the end of each queue. */
   readonly onProgress?: (progress: CopyProgress) => void;
-  /** Ends the copy. If it has begun to write, the queues stay closed. */
+  /** Cancels the copy. If it has begun to write, the queues refuse jobs until you copy again or call `abandonCopy`. */
   readonly signal?: AbortSignal;
 };
 
@@ -100,8 +100,8 @@ export async function copyQueues(
   const store = targetOf('copyQueues', options);
   const { sources, problems } = await openSources(options);
   const names = sources.map(({ keys }) => keys.name);
-  // Take the stamps, which reveal later changes on Redis, before the scan for deduplication keys. Later passes do not
-  // repeat that scan.
+  // Read each queue's fingerprint first, so that any later change on Redis is noticed. That covers the scan for
+  // deduplication keys, which runs only once.
   const stamps = await Promise.all(sources.map(async (source) => source.readStamp()));
   const checks: Pass[] = [];
   for (const source of sources) checks.push(await readQueue(new Reading(source, names), 'check', options));

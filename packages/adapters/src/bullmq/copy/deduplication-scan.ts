@@ -27,7 +27,8 @@ export class DeduplicationScan {
     do {
       const reply = await run(['SCAN', cursor, 'MATCH', '*:d[en]:*', 'COUNT', '5000']);
       const [next, keys] = reply as [string, string[]];
-      // A prefix or a queue's name can contain `:de:` too, so try every occurrence.
+      // Deduplication keys have `:de:` or `:dn:` after the queue's name. A prefix or a name can contain these too, so
+      // try every occurrence.
       for (const key of keys)
         for (const { index } of key.matchAll(/(?<=:)d[en]:/g))
           this.#names.get(key.slice(0, index))?.add(key.slice(index));

@@ -32,8 +32,8 @@ export class Reading {
   jobs = 0;
   schedulers = 0;
   /**
-   * The queues that this queue's unfinished flows reach, each with the id of one job of such a flow, for the error
-   * message.
+   * The other queues that have a parent or child of this queue's unfinished flows. Each has the id of one such job, for
+   * the error message.
    */
   readonly flowQueues = new Map<string, string>();
 

@@ -41,8 +41,8 @@ export class FetchPause {
   }
 
   /**
-   * A job that was fetched just before the pause can block the event loop throughout it. A check then requests another
-   * pause, which follows at once. There is no third, because other code may block the event loop for ever.
+   * A job that was fetched just before the pause can block the event loop for the whole pause, which is then wasted. So
+   * a second pause may follow at once. There is no third, because other code may block the event loop for ever.
    */
   async #run(): Promise<void> {
     for (let round = 0; round < 2 && this.#checks.size > 0; round += 1) {

@@ -20,10 +20,9 @@ export type Renewal = {
 };
 
 /**
- * Renews the locks of jobs, and resolves to whether the worker still holds each lock.
- *
- * Renewals bypass the queue's `Lane`, and check only their own job's status, so other jobs cannot delay them. A renewal
- * is idempotent, so it can simply be repeated if its outcome is unknown.
+ * Renews the locks of jobs, and resolves to whether the worker still holds each lock. A renewal does not wait behind
+ * the queue's other writes, and checks only its own job's status, so other jobs cannot delay it. It is idempotent, so
+ * it can simply be repeated if its outcome is unknown.
  */
 export async function renewLocks(reader: QueueReader, renewals: readonly Renewal[]): Promise<boolean[]> {
   const { client, keys, callOptions } = reader;

@@ -58,7 +58,7 @@ export type LockRequest = {
 type HeldLock = {
   readonly id: string;
   readonly token: string;
-  /** The job's position in the order in which this worker has fetched its jobs. */
+  /** Numbers the jobs in the order in which this worker has fetched them. */
   readonly number: number;
   /**
    * When the lock or its last renewal was requested, by `performance.now()`. The lock lasts for `durationMs` from then.
@@ -93,8 +93,8 @@ export class Renewals {
   #isWatching = false;
   #isRenewing = false;
   /**
-   * The durations of the last two renewals that did not overlap. The shorter one counts, so that one outage does not
-   * stretch the locks.
+   * How long the last two renewals took, not counting those that overlapped. The shorter time counts, so that one
+   * outage does not make the locks longer.
    */
   #latenciesMs = [0, 0];
   #measuredMs = -Infinity;
@@ -138,7 +138,8 @@ export class Renewals {
     });
     if (this.#locks.size > spareLocksMax + (this.#settings.concurrency ?? 1))
       this.#locks.delete(this.#locks.keys().next().value as string);
-    // The locks of short jobs are never renewed, so a quick fetch also counts as proof that the stretching can stop.
+    // A quick fetch shows that the store answers quickly again, so locks need no longer be extended. Renewals cannot
+    // show that if all jobs are too short to need one.
     if (performance.now() - sinceMs < slowRenewalMs) this.#latenciesMs[1] = 0;
     if (!this.#isWatching && !this.#settings.skipLockRenewal) void this.#watch();
     if (!mayWait || !isLate(sinceMs, durationMs)) return true;

@@ -55,8 +55,8 @@ export class StalledCheck {
   /** False before the first scan of the active jobs. The check must then assume that an outage has just ended. */
   #hasScanned = false;
   /**
-   * True once this run has a reason for a `FetchPause`: a request has failed, or two reads have found the same expired
-   * lock.
+   * Whether this check may pause the workers' fetches. It may once a request has failed, or two reads have found the
+   * same expired lock.
    */
   #mayPauseFetching = false;
 
@@ -82,8 +82,8 @@ export class StalledCheck {
   }
 
   /**
-   * Requests a `FetchPause` if requests are slow and this process's event loop was blocked. If only the store is slow,
-   * a pause would not help.
+   * Pauses the fetching of jobs if this process's blocked event loop makes the store's answers slow, because the check
+   * for stalled jobs needs quick answers. If the store itself is slow, a pause would not help.
    */
   async #watchEventLoop(signal: AbortSignal): Promise<void> {
     const startMs = performance.now();
@@ -122,8 +122,8 @@ export class StalledCheck {
     // blocked.
     const latest = Date.now() + graceMaxMs;
     const isOverdue = ({ deadline }: Suspect): boolean => deadline < Math.min(Date.now(), latest);
-    // Skip the jobs that this worker is finishing. If it computes, their locks can expire, but that is no reason for a
-    // fetch pause.
+    // Skip the jobs whose completion or failure this worker is just committing. Their locks can expire if the event
+    // loop is blocked, but that is no reason to pause fetching.
     const others = active.filter(({ id }) => !this.#access.isFinishing(id));
     if (!others.some(isOverdue)) return [];
     // If the scan was slow, some of its jobs may have finished since, so read them again.

@@ -97,7 +97,7 @@ async function prefetch(tx: QueueTransaction, additions: readonly Addition[]): P
     if (relations?.deduplicationId !== undefined) keys.add(queue.deduplication(relations.deduplicationId));
   }
   await Promise.allSettled(Array.from(keys, async (key) => tx.peek(key)));
-  // Only a bulk prefetches the following keys, because the `expectedReads` of a single add do not include them.
+  // Only `addBulk` and flows prefetch the keys below. A single add has reserved no room for these reads in its batch.
   const bulk = additions.length > 1 ? additions : [];
   // Prefetch the job that already has the deduplication id, because `deduplicate` will read it.
   const deduplicating = bulk.map(async ({ queue, relations }) => {
@@ -126,7 +126,8 @@ async function add(queue: JobTable, addition: Addition, parents: Parents): Promi
     throw new Refusal('missingParent', { command: 'addJob', job: parentKeyOf({ parent: link }) ?? '' });
   const number = await queue.nextId();
   const job = { ...fields, id: addition.id ?? number };
-  // `peek` is enough: if another process adds this job meanwhile, it changes `counters`, which the commit checks.
+  // The commit need not check this read. If another process adds this job meanwhile, it changes `counters`, which the
+  // commit does check.
   if (addition.id !== undefined && (await queue.tx.peek(queue.keys.job(job.id))) !== null) {
     if (link !== undefined) await adopt(queue, job.id, link, parents);
     queue.emit('duplicated', { jobId: job.id });
@@ -146,8 +147,8 @@ async function adopt(queue: JobTable, id: string, link: Status['parent'], parent
   const parent = await parentOf(seen, 'peek');
   if (parent !== null && keyOf(parent) !== parentKeyOf({ parent: link }))
     throw new Refusal('otherParent', { command: 'addJob', job: parentKeyOf({ parent: link }) ?? '' });
-  // If the parent already has this child, nothing changes. Return before any `get`, so that a repeated flow need not
-  // check each of its jobs.
+  // If the parent already has this child, nothing changes. Return before any read that the commit would have to check,
+  // so that adding a large flow again stays cheap.
   const isKnown = parent !== null && (await queue.tx.peek(childKey(parent, kindOf(seen), seen))) !== null;
   if (isKnown && JSON.stringify(link) === JSON.stringify(seen.status.parent)) return;
   await attach(queue.update((await queue.load(id)) as Job, { parent: link }), parents);

@@ -60,8 +60,8 @@ function trimLog(job: Job, log: NonNullable<Status['log']>, keep: number): numbe
 }
 
 /**
- * Appends a line to a job's log, and resolves to the number of lines. If that is still above `keep`, the caller must
- * run `shortenLog`.
+ * Appends a line to a job's log, removes some lines beyond `keep`, and resolves to the number of lines left. If that is
+ * above `keep`, the caller must run `shortenLog`.
  */
 export function addLog(name: JobName, line: string, keep: number): QueueOperation<number> {
   checkSize('log line', line);
@@ -140,10 +140,8 @@ export function retryFinished(
 }
 
 /**
- * One commit of `retryJobs` or `promoteJobs`. As with Redis, these calls ignore priorities.
- *
- * `last` keeps the call from taking a job again that has run meanwhile. For finished jobs it is the latest finish time
- * to include, and for delayed jobs the latest position.
+ * One commit of `retryJobs` or `promoteJobs`. As with Redis, these calls ignore priorities. `last` is the finish time
+ * or position of the last job to take, so that a job which has run and returned meanwhile is not taken twice.
  */
 export function requeueStep(keys: QueueKeys, position: Sweep, last: number): QueueOperation<Swept> {
   const requeue = async (job: Job): Promise<void> => {

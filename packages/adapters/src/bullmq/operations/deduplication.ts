@@ -10,8 +10,8 @@ import type { Job, JobTable } from './job-table.ts';
 const ttlMaxSeconds = 2 ** 31 - 1;
 
 /**
- * Parses the key of a deduplication id, which names the job that holds the id. Returns null if the key is missing or
- * its `ttl` is over.
+ * Parses the value that is stored for a deduplication id, which says which job holds the id. Returns null if there is
+ * no value, or if its `ttl` is over.
  */
 export function holderIn(text: string | null, now: number): Deduplication | null {
   const holder = fromJson<Deduplication>(text);
@@ -57,8 +57,8 @@ export async function deduplicate(
 ): Promise<string | null> {
   const { tx, keys } = queue;
   const { id, ttl = 0, extend, replace, keepLastIfActive, reschedule } = options;
-  // Without these options, the holder is not changed, so `peek` is enough. Any commit that creates this key also
-  // changes `counters`, which is checked.
+  // Without these options the call only reads which job holds the id, and the commit need not check that read. Any
+  // commit that creates this key also changes `counters`, which is checked.
   const read = extend || replace || keepLastIfActive || reschedule ? 'get' : 'peek';
   const holder = holderIn(await tx[read](keys.deduplication(id)), tx.now);
   const earlier = holder && (await queue.load(holder.jobId, read));

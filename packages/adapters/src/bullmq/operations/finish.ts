@@ -16,8 +16,8 @@ import { prefetchRetention, removeExcess, type Retention } from './retention.ts'
 export type Held = { readonly queue: QueueKeys; readonly id: string; readonly token: string };
 
 /**
- * Returns the worker's options if this attempt should also fetch the next job, and otherwise null. It is called for
- * each attempt, because the worker may begin to close meanwhile, or the batch may starve.
+ * Returns the worker's options if the commit that finishes a job should also fetch the next one, and otherwise null. It
+ * is called for each attempt, because the worker may begin to close meanwhile, or the commit may keep conflicting.
  */
 export type NextFetcher = (tx: QueueTransaction) => Fetcher | null;
 
@@ -71,8 +71,8 @@ function onHeld<Result>(
 export function finishJob(finish: Finish): QueueOperation<Finished> {
   const { id, state, retention, metricsMinutes } = finish;
   return {
-    // Finishing a job and fetching the next takes six writes, which fill a commit sooner than the reads do. With a
-    // lower weight, a batch would prefetch for operations that do not fit.
+    // Finishing a job and fetching the next takes six writes, so a commit reaches its limit of writes before its limit
+    // of reads. The weight reflects that, or a batch would take more operations than it can commit.
     weight: (retention.count ?? 0) > 0 || retention.age !== undefined ? 7 : 5,
     prefetch: async (tx, nextRank) => {
       const queue = new JobTable(tx, finish.queue);
@@ -141,8 +141,8 @@ async function moveToFinished(
 async function isDrained(queue: JobTable, hasFetched: boolean): Promise<boolean> {
   if (hasFetched && (await queue.meta()).fields['paused'] !== undefined) return false;
   const unfinished = ['waiting', 'active', 'prioritized'] as const;
-  // A starving batch tries counts first, because the commit does not check those. It does check the keys that `first`
-  // reads, and other workers change them all the time.
+  // If the batch keeps conflicting, count the jobs instead of reading their keys. The commit does not check a count,
+  // but it would check the keys, which other workers change all the time.
   for (const state of queue.tx.isStarving ? unfinished : [])
     if ((await queue.tx.count(queue.keys.index(state))) > 0) return false;
   for (const state of unfinished) if ((await queue.first(state, 1)).length > 0) return false;
@@ -221,6 +221,7 @@ export function awaitChildren(held: Held, child: string | undefined): QueueOpera
     queue.emit('waiting-children', { jobId: id, prev: 'active' });
     return true;
   });
-  // Do not prefetch `counters` as `onHeld` does, because that read would make the commit conflict with every add.
+  // Do not prefetch the queue's `counters`, unlike the other operations. Every add changes that key, so reading it
+  // would make this commit conflict with each add.
   return { ...awaiting, prefetch: async (tx) => tx.get(held.queue.status(held.id)) };
 }

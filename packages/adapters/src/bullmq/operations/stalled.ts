@@ -11,8 +11,8 @@ import { schedulerOf } from './schedulers.ts';
 export type Suspect = { readonly id: string; readonly version: string; readonly deadline: number };
 
 /**
- * Rewrites `meta` without changing it. If that succeeds, the store accepts writes, so living workers can renew their
- * locks.
+ * Rewrites the queue's `meta` key with its present value, to test that the store accepts writes. If it does, living
+ * workers can renew their locks.
  */
 export function proveWritable(keys: QueueKeys): QueueOperation<void> {
   return { run: async (tx) => tx.put(keys.meta, JSON.stringify(await new JobTable(tx, keys).meta())) };

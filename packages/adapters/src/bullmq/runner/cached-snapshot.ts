@@ -8,8 +8,8 @@ import { ReadChecks } from './read-checks.ts';
 import type { Snapshot } from './snapshots.ts';
 
 /**
- * The *head* of an index is the cached list of its first keys. The head is read again when it has too few keys for a
- * full batch.
+ * The cache keeps the first keys of each index, such as those of the next waiting jobs. This list is called the *head*.
+ * It is read again when it has fewer keys than this, which a full batch needs.
  */
 const headKeysMin = batchOperationsMax + 1;
 const headKeysMax = 3 * headKeysMin;
@@ -27,8 +27,8 @@ export type CachedSource = {
 };
 
 /**
- * Reads from a lane's cache, and reads uncached keys at the latest revision. The values can therefore be stale or
- * inconsistent, so the commit must include the comparisons of `checks`.
+ * Reads from this process's cache of a queue, and reads uncached keys at the latest revision. The values can be stale
+ * or inconsistent, so the commit must include the comparisons of `checks`.
  */
 export class CachedSnapshot implements Snapshot {
   revision = 0;

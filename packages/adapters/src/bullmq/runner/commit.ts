@@ -32,7 +32,10 @@ export type Attempt = {
   readonly revision: number;
 };
 
-/** What a lane keeps from one commit to the next. It only makes commits faster, and never changes their results. */
+/**
+ * What this process remembers from one commit to a queue to the next. It only makes commits faster, and never changes
+ * their results.
+ */
 export type LaneMemory = {
   readonly bounds: RangeBounds;
   readonly cache: ReadCache;
@@ -76,18 +79,16 @@ export async function commitBatch(batch: Batch): Promise<Attempt> {
   }
 }
 
-/**
- * Drops the lane's cache, whose values may be stale after an attempt that has conflicted, failed or written nothing.
- */
+/** Drops the cached keys, which may be stale after an attempt that has conflicted, failed or written nothing. */
 function dropCache({ cache, contention }: LaneMemory, result: 'conflict' | 'unchecked'): void {
   cache.clear();
   contention.note(result);
 }
 
 /**
- * Runs the batch on the lane's cache, and commits it in one round trip. Resolves to null if the batch must run again
- * without the cache. That is so after a conflict, and also if the batch writes nothing, because only a commit would
- * check the cached reads.
+ * Runs the batch on cached keys, and commits it in one round trip. Resolves to null if the batch must run again without
+ * the cache. That is so after a conflict, and also if the batch writes nothing, because only a commit would check the
+ * cached reads.
  */
 async function tryCached(batch: Batch): Promise<Attempt | null> {
   const { client, queue, callOptions } = batch;
@@ -123,8 +124,9 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
       async (tx) => {
         runs += 1;
         if (runs > 1) batch.starvation.noteConflict();
-        // A transaction gets its turn only after it has conflicted. If a conflict is likely, run only one operation in
-        // the first attempt, because the work for the others would be wasted.
+        // The store lets conflicting transactions commit one after the other, but queues a transaction only after its
+        // first conflict. If that conflict is likely, run only one operation in the first attempt, because the work for
+        // the others would be wasted.
         const isProbe = runs === 1 && batch.contention.expectsConflict;
         const part = isProbe ? { ...batch, operations: batch.operations.slice(0, 1) } : batch;
         const attempt = await runOperations(
@@ -156,8 +158,8 @@ async function commitInTurn(batch: Batch): Promise<Attempt> {
 }
 
 /**
- * Whether the first operation reads more keys than `transact` can check. The lane puts such an operation into a batch
- * of its own.
+ * Whether the first operation reads more keys than `transact` can check. Such an operation is always alone in its
+ * batch.
  */
 function needsLargeCommit({ operations }: Batch): boolean {
   return (operations[0]?.expectedReads ?? 0) > transactionOperationsMax;
@@ -219,8 +221,8 @@ async function commitLarge(batch: Batch): Promise<Attempt> {
     const committed = await transactInTurn(
       batch,
       async (tx) => {
-        // This read fixes the outer transaction's snapshot. `askForTurn` needs that snapshot to be older than the large
-        // commit's.
+        // Read a key now, so that the outer transaction's snapshot is older than the reads of the commit inside it.
+        // `askForTurn` relies on that.
         await tx.get(queue.meta);
         const { attempt, isCommitted } = await tryLarge(batch);
         if (isCommitted) return attempt;
@@ -238,7 +240,8 @@ async function commitLarge(batch: Batch): Promise<Attempt> {
 }
 
 /**
- * Makes one attempt at a large commit. `attempt` is null if the store has compacted the revision that was being read.
+ * Runs an operation that is too large for `transact` once, and tries to commit it. The result has no `attempt` if the
+ * store has discarded the old revision at which the operation was reading.
  */
 async function tryLarge(batch: Batch): Promise<{ attempt: Attempt | null; isCommitted: boolean }> {
   const { client, queue, callOptions } = batch;

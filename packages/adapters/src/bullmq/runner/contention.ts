@@ -1,8 +1,8 @@
-/** A lane uses its cache only after this many commits in a row have met no other writer. */
+/** A process uses its cache of a queue only after this many of its commits in a row have met no other writer. */
 const uncontendedCommitsMin = 8;
 /**
- * Commits from the cache do not take turns with other processes. So after this many of them, one commit uses
- * `transact`, which lets a waiting process go first.
+ * A commit from the cache does not queue behind other processes' conflicting transactions. So after this many of them,
+ * one commit uses `transact`, which lets a waiting process go first.
  */
 const cachedCommitsMax = 16;
 
@@ -16,7 +16,7 @@ const cachedCommitsMax = 16;
  */
 export type CommitResult = 'cached' | 'uncontended' | 'conflict' | 'unchecked';
 
-/** Predicts from a lane's last commits whether the next one will meet another writer. */
+/** Predicts from this process's last commits to a queue whether the next one will conflict with another writer. */
 export class Contention {
   #last: CommitResult = 'unchecked';
   #uncontendedCommits = 0;

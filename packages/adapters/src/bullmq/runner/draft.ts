@@ -18,8 +18,8 @@ const smallOperationBytes = 256 * 1024;
 /** The bytes that each write adds to a request, besides its key and value. */
 const writeOverheadBytes = 24;
 /**
- * `deleteAll` deletes up to this many keys one by one. For more keys it deletes the range, which only a large commit
- * can do.
+ * `deleteAll` deletes up to this many keys one by one. For more keys it deletes the whole range, which `transact`
+ * cannot do, so `commitLarge` commits that.
  */
 const listedDeletionsMax = 16;
 
@@ -114,7 +114,10 @@ export class Draft implements QueueTransaction {
     return this.#options.snapshot.comparisons <= transactionOperationsMax;
   }
 
-  /** The key that exists only if this commit has taken effect. Null for a producer's commit, which needs no receipt. */
+  /**
+   * A key that exists only if this commit has taken effect, which a worker looks up after a lost answer. Null for a
+   * producer's commit, which reports an unknown outcome instead.
+   */
   get receipt(): string | null {
     return this.#options.receiptIn && this.#eventsWrite(this.#options.receiptIn).key;
   }
@@ -222,8 +225,8 @@ export class Draft implements QueueTransaction {
   writes(): Write[] {
     const { receiptIn, onlyDeletes } = this.#options;
     const writes = [...this.#writes.values()];
-    // A full store refuses puts, so drop the write of `counters`. That is safe, because a commit that only deletes
-    // stores no job at a new position.
+    // A full store refuses puts, so drop the write of `counters`. That is safe, because a commit that only deletes uses
+    // no new job id or position.
     if (onlyDeletes) return writes.filter(({ key }) => !isCounters(key));
     for (const { queue } of this.#events.values()) writes.push(this.#eventsWrite(queue));
     if (receiptIn !== null && !this.isEmpty && !this.#events.has(receiptIn.root))

@@ -3,20 +3,23 @@ import type { QueueReader } from '../store/queue-reader.ts';
 /** One request reads at most eight jobs, because each can be larger than 1 MiB. A job has two keys. */
 const batchKeysMax = 8 * 2;
 /**
- * A value longer than this counts as several reads in `ReadGate`, because a member refuses large reads if too many are
- * pending.
+ * `ReadGate` limits how many reads run at once. A value longer than this counts as several reads, because a member
+ * refuses large reads if too many are pending.
  */
 const smallValueLength = 32 * 1024;
 /**
- * Until the first answer shows the size of the values, each key counts as this many reads, in case the values are
- * large.
+ * `ReadGate` limits how many reads run at once. Until the store has answered one, the size of the jobs is unknown, so
+ * each key counts as this many reads.
  */
 const firstKeyWeight = 4;
 
 type Texts = (string | null)[];
 
 export type BatchSource = {
-  /** Runs a query after all earlier writes have settled. `weigh` returns the query's size for `ReadGate`. */
+  /**
+   * Runs a query after all earlier writes have settled. `weigh` returns how much it counts against the limit of
+   * concurrent reads.
+   */
   read(query: (reader: QueueReader) => Promise<Texts>, weigh: () => number): Promise<Texts>;
   /** Returns a number that grows with every submitted write. */
   writeCount(): number;
@@ -31,7 +34,10 @@ export class KeyBatches {
   #open: { readonly keys: string[]; readonly writeCount: number; readonly texts: Promise<Texts> } | null =
     null;
   #running = 0;
-  /** How many reads each key counts as in `ReadGate`, estimated from the sizes of the values in the last answer. */
+  /**
+   * How much each key counts against the limit of concurrent reads, estimated from the sizes of the values that were
+   * read last.
+   */
   #keyWeight = firstKeyWeight;
 
   constructor(source: BatchSource) {
@@ -41,8 +47,8 @@ export class KeyBatches {
   /** Reads the values of keys at one revision. The value of a missing key is null. */
   async read(...keys: readonly string[]): Promise<Texts> {
     const writeCount = this.#source.writeCount();
-    // Start a new request if a write was submitted since the open one began. The open request would not wait for that
-    // write.
+    // Start a new request if the program has submitted a write since the last request was begun. That request would not
+    // wait for the write, so this read could miss it.
     if (this.#open?.writeCount !== writeCount || this.#open.keys.length + keys.length > batchKeysMax) {
       const all: string[] = [];
       void Promise.resolve().then(() => (this.#open = null));

@@ -19,15 +19,13 @@ export type LaneOptions = {
   readonly client: QuorateClient;
   readonly queue: QueueKeys;
   readonly memory: LaneMemory;
-  /**
-   * The timeouts of a producer's batch. Null for a lane of workers, whose batches are retried until an outage is over.
-   */
+  /** The timeouts of a producer's writes. Null for a worker's writes, which are retried until an outage is over. */
   readonly timeouts: ProducerTimeouts | null;
   onEvents(queue: QueueKeys, count: number): void;
   onIdle(): void;
 };
 
-/** The caller's handle for an operation that was submitted to a lane. */
+/** A write that waits for its commit. The caller can await its result, or cancel it. */
 export type Call<Result> = {
   /**
    * The operation's result. If the call is withdrawn after its commit was sent, this still reports what that commit has
@@ -229,7 +227,10 @@ const singleOperationRefusals: ReadonlySet<string> = new Set([
   'invalid-argument',
 ]);
 
-/** Each client has its own `SendQueue`. A shared one would mix the clocks of the test cluster's simulated processes. */
+/**
+ * `SendQueue` decides when a batch is sent. Each client has its own, because each simulated process of the test cluster
+ * has its own clock.
+ */
 const sendQueues = new WeakMap<QuorateClient, SendQueue>();
 
 /**

@@ -2,11 +2,16 @@ import type { CallOptions, QuorateClient } from '@quorate/client';
 import { isBefore, type KeySpan } from './key-span.ts';
 import { RecentMap } from './recent-map.ts';
 
-/** A new bound is placed this many keys after the start of its range. */
+/** A read of a long range ends after about this many keys, at the key that `RangeBounds` calls its bound. */
 const keysWithinBound = 512;
-/** A range gets a bound only after this many reads, because finding the bound costs a request. */
+/**
+ * Reads of a range are shortened only after this many of them, because finding the key at which to end costs a request.
+ */
 const readsBeforeBound = 4;
-/** A bound is placed again after this many reads, because keys may have been added before it. */
+/**
+ * The key at which reads of a range end is looked up again after this many reads, because keys may have been added
+ * before it.
+ */
 const readsPerBound = 64;
 const rangesMax = 64;
 
@@ -37,7 +42,10 @@ export class RangeBounds {
     return null;
   }
 
-  /** Call this if a reader has needed keys beyond the bound. The next read then places a new bound. */
+  /**
+   * Call this if a reader has needed more keys than the shortened range has. The next read then looks up a new key at
+   * which to end.
+   */
   notePassed(prefix: string): void {
     this.#known.obtain(prefix, () => ({ bound: null, readsLeft: 0 })).readsLeft = 0;
   }

@@ -13,14 +13,14 @@ const aheadMaxBytes = 256 * 1024;
 export type Cached = { readonly text: string | null; readonly modRevision: number };
 
 /**
- * The first keys of an index at `revision`, without those that the lane has deleted since. The list covers the index up
- * to the key `last`, or the whole index if `last` is null.
+ * The first keys of an index at `revision`, without those that this process has deleted since. The list covers the
+ * index up to the key `last`, or the whole index if `last` is null.
  */
 export type Head = { readonly keys: Set<string>; readonly last: string | null; readonly revision: number };
 
 /**
- * Caches the keys that one lane has read and written. Any entry may be stale, so a result is valid only after a commit
- * has checked its reads.
+ * Caches the keys of one queue that this process has read and written. Any entry may be stale, so a result is valid
+ * only after a commit has checked its reads.
  */
 export class ReadCache {
   readonly #queue: QueueKeys;
@@ -29,8 +29,8 @@ export class ReadCache {
   readonly #entries = new Map<string, Cached>();
   readonly #heads = new Map<string, Head>();
   /**
-   * The event keys that were written by the last commit from the cache, and by the commits since. `conditions` checks
-   * that they still exist.
+   * The event keys that this process's recent commits have written. If one is missing, a restore has undone that
+   * commit, and the cache is wrong. `conditions` checks that.
    */
   #eventsKeys: string[] = [];
   #bytes = 0;

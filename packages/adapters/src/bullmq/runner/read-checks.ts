@@ -9,8 +9,8 @@ type RangeRead = {
 };
 
 /**
- * Records reads, and turns them into the comparisons of a commit. Cached and large commits need this, because they
- * bypass `transact`.
+ * Records reads, and turns them into the comparisons of a commit. `transact` does that by itself, so only commits that
+ * bypass it need this class.
  */
 export class ReadChecks {
   /** The `modRevision` at which each key was read, or 0 if the key was missing. */

@@ -13,8 +13,8 @@ export async function hasCommitted(
   { receipt, revision }: { readonly receipt: string; readonly revision: number },
   signal: AbortSignal,
 ): Promise<boolean> {
-  // If the receipt is missing, write an empty value to its key, at which the search below stops. A commit never writes
-  // an empty receipt.
+  // If the commit's key is missing, write an empty value to it. That marks the end of the search through the key's
+  // history below, because a commit never writes an empty value.
   const isPresent = await client.transact(
     async (tx) => {
       const [meta, found] = await Promise.all([tx.get(queue.meta), tx.get(receipt)]);

@@ -7,7 +7,7 @@ import { ReadChecks } from './read-checks.ts';
 /** A range is read in pages of at least this many keys. */
 const pageKeys = 32;
 
-/** The source from which a `Draft` reads stored keys. Each of the three commit paths has its own implementation. */
+/** The source from which a batch reads stored keys: `transact`, the cache, or one fixed revision. */
 export type Snapshot = {
   /** How many comparisons `transact` needs for the reads so far. */
   readonly comparisons: number;
@@ -71,7 +71,10 @@ export class TransactSnapshot implements Snapshot {
   }
 }
 
-/** Reads at one revision without `transact`, and records the reads that a large commit must check. */
+/**
+ * Reads at one revision, for an operation that is too large for `transact`. It records the reads, so that the commit
+ * can check them.
+ */
 export class RevisionSnapshot implements Snapshot {
   readonly revision: number;
   readonly checks = new ReadChecks();

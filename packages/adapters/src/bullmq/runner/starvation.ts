@@ -1,8 +1,8 @@
 import { attemptsPerLostTurn } from './turns.ts';
 
 /**
- * A call starves only after it has lost its first attempt and the attempts of a whole turn. Waiting long for a turn is
- * not enough.
+ * A call counts as starving, and drops its optional work, only after this many conflicts. By then it has had its turn
+ * among the conflicting transactions, and has still lost.
  */
 const starvingConflictsMin = attemptsPerLostTurn;
 /**
@@ -12,8 +12,8 @@ const starvingConflictsMin = attemptsPerLostTurn;
 const starvingMinMs = 5_000;
 
 /**
- * The attempts that one call has lost to other writers, and the time that they took. Waiting in the lane does not
- * count, nor does an attempt that failed in an outage.
+ * The attempts that one call has lost to other writers, and the time that they took. Waiting behind earlier calls does
+ * not count, nor does an attempt that failed in an outage.
  */
 export type Conflicts = {
   count: number;

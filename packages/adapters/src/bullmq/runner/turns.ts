@@ -12,13 +12,16 @@ import type { Write } from './draft.ts';
 
 const spareComparisons = 8;
 /**
- * The most queues in which one transaction asks for a turn. Each takes two comparisons, and a few comparisons are kept
- * spare.
+ * The most queues in which one transaction can ask to go before other writers. Each queue takes two of the
+ * transaction's comparisons, and a few are kept spare.
  */
 const queuesMax = (transactionOperationsMax - spareComparisons) / 2;
 /** A commit gives up after about this many conflicts, as `transact` does by default. */
 export const commitAttemptsMax = 100;
-/** A transaction has lost a turn after this many conflicts: the one that queues it, and both attempts of its turn. */
+/**
+ * A transaction that has conflicted waits in line, and then gets two attempts while the others wait. After this many
+ * conflicts, it has lost all of these.
+ */
 export const attemptsPerLostTurn: number = 1 + attemptsPerTurn;
 const turnsPerRound = 3;
 const attemptsPerRound = turnsPerRound * attemptsPerLostTurn;

@@ -29,8 +29,8 @@ export type QueueTransaction = {
    */
   get(key: string): Promise<string | null>;
   /**
-   * Like `get`, but a large commit does not check this key. The caller must `get` another key that changes whenever
-   * this one does.
+   * Like `get`, but the commit may not check this key, if the operation is too large for `transact`. The caller must
+   * `get` another key that changes whenever this one does.
    */
   peek(key: string): Promise<string | null>;
   /**
@@ -74,8 +74,8 @@ export type QueueOperation<Result> = {
    */
   prefetch?(tx: QueueTransaction, nextRank: NextRank): Promise<unknown>;
   /**
-   * About how many keys the operation reads. Default: 2. If that is more than `transact` can check, the operation gets
-   * a large commit.
+   * About how many keys the operation reads. Default: 2. If that is more than `transact` can check, the operation is
+   * committed alone, with nested transactions.
    */
   readonly expectedReads?: number;
   /** The operation's share of a batch, whose limit is `batchWeightMax`. Default: `expectedReads`. */

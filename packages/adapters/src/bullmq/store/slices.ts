@@ -5,8 +5,8 @@ import { numberOf } from './given.ts';
 import type { QueueReader } from './queue-reader.ts';
 
 /**
- * A hint is used only if it could save reading more than this many entries, because finding its position costs a
- * request.
+ * A page is read from the last key of the previous page only if that could skip more than this many entries, because
+ * finding that key's position costs a request.
  */
 const hintedEntriesMin = 200;
 const hintsMax = 256;

@@ -46,8 +46,8 @@ export class EventStream {
   }
 
   /**
-   * Resolves to the next events after `id`. The id `$` means after the revision `start`. Resolves to null after
-   * `timeoutMs`, where 0 means no timeout.
+   * Resolves to the next events after `id`. For the id `$`, those are the events that were committed after the revision
+   * `start`. Resolves to null after `timeoutMs`, where 0 means no timeout.
    */
   async read(id: string, start: number, timeoutMs: number): Promise<StreamEntry[] | null> {
     if (this.#batches === null || id !== this.#id) {
