@@ -93,8 +93,8 @@ export class Renewals {
   #isWatching = false;
   #isRenewing = false;
   /**
-   * How long the last two renewals took, not counting those that overlapped. The shorter time counts, so that one
-   * outage does not make the locks longer.
+   * How long two recent renewals took, of which the second began after the first had ended. Slow renewals make the
+   * worker take longer locks. The shorter time decides, so that a single outage does not.
    */
   #latenciesMs = [0, 0];
   #measuredMs = -Infinity;

@@ -57,8 +57,8 @@ export async function deduplicate(
 ): Promise<string | null> {
   const { tx, keys } = queue;
   const { id, ttl = 0, extend, replace, keepLastIfActive, reschedule } = options;
-  // Without these options the call only reads which job holds the id, and the commit need not check that read. Any
-  // commit that creates this key also changes `counters`, which is checked.
+  // Without `extend`, `replace` and `keepLastIfActive`, the key is only read, and needs no check for conflicts. Any
+  // commit that creates it also changes `counters`, which does get that check.
   const read = extend || replace || keepLastIfActive || reschedule ? 'get' : 'peek';
   const holder = holderIn(await tx[read](keys.deduplication(id)), tx.now);
   const earlier = holder && (await queue.load(holder.jobId, read));

@@ -221,7 +221,7 @@ export function awaitChildren(held: Held, child: string | undefined): QueueOpera
     queue.emit('waiting-children', { jobId: id, prev: 'active' });
     return true;
   });
-  // Do not prefetch the queue's `counters`, unlike the other operations. Every add changes that key, so reading it
-  // would make this commit conflict with each add.
+  // Skip the usual prefetch of the queue's `counters`. Adding a job changes that key, so reading it would make this
+  // commit conflict with every new job.
   return { ...awaiting, prefetch: async (tx) => tx.get(held.queue.status(held.id)) };
 }

@@ -115,8 +115,8 @@ export class Draft implements QueueTransaction {
   }
 
   /**
-   * A key that exists only if this commit has taken effect, which a worker looks up after a lost answer. Null for a
-   * producer's commit, which reports an unknown outcome instead.
+   * A key that exists only if this commit has taken effect. If the store's response is lost, a worker looks this key
+   * up. Null for a producer's commit, which reports an unknown outcome instead.
    */
   get receipt(): string | null {
     return this.#options.receiptIn && this.#eventsWrite(this.#options.receiptIn).key;

@@ -87,8 +87,8 @@ export async function throughOutages<Result>(
 export type ProducerTimeouts = { readonly totalMs: number; readonly requestMs: number | null };
 
 /**
- * Runs the requests of a producer's commit or query, and cancels them after `totalMs`. It then rejects with
- * `deadline-exceeded`, or with `unknown-outcome` if a write may have taken effect.
+ * Runs a producer's read or write with a timeout. If it has not finished after `totalMs`, this cancels it, and rejects
+ * with `deadline-exceeded`, or with `unknown-outcome` if a write may have taken effect.
  */
 export async function withinTime<Result>(
   { totalMs, requestMs }: ProducerTimeouts,

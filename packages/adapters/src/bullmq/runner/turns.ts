@@ -35,9 +35,10 @@ type Source = {
 };
 
 /**
- * Runs `transact` in rounds of a few attempts. Another process's commits from its cache ignore turns, and can make
- * every attempt conflict. So after each lost round, this function rewrites the `meta` of the queues in `lastWrites`.
- * That makes the other processes drop their caches and take turns.
+ * Runs `transact` in rounds of a few attempts. The store lets conflicting transactions commit one after the other, but
+ * a process that commits from its cache bypasses that order, and can make every attempt here conflict. So after a lost
+ * round, this function rewrites the `meta` of the queues that the transaction writes. The other process's next commit
+ * then conflicts, which makes it drop its cache and use `transact` too.
  */
 export async function transactInTurn<Result>(
   source: Source,

@@ -19,8 +19,8 @@ const limits: ReadonlySet<string> = new Set(
 );
 
 /**
- * BullMQ's defaults for a worker. BullMQ applies them before it calls the backend's factory, but an option of `NaN` or
- * `null` overwrites them, so the backend restores them.
+ * BullMQ's defaults for a worker. If a program sets an option to `NaN` or `null`, BullMQ keeps that value instead of
+ * its default. The backend then uses the default from here.
  */
 export const workerDefaults = {
   lockDuration: 30_000,
