@@ -100,8 +100,8 @@ export async function copyQueues(
   const store = targetOf('copyQueues', options);
   const { sources, problems } = await openSources(options);
   const names = sources.map(({ keys }) => keys.name);
-  // Read each queue's fingerprint first, so that any later change on Redis is noticed. That covers the scan for
-  // deduplication keys, which runs only once.
+  // Read each queue's fingerprint, which reveals later changes on Redis, before the scan for deduplication keys. That
+  // scan runs only once, so it would not notice them itself.
   const stamps = await Promise.all(sources.map(async (source) => source.readStamp()));
   const checks: Pass[] = [];
   for (const source of sources) checks.push(await readQueue(new Reading(source, names), 'check', options));

@@ -32,8 +32,8 @@ export class Reading {
   jobs = 0;
   schedulers = 0;
   /**
-   * The other queues that have a parent or child of this queue's unfinished flows. Each has the id of one such job, for
-   * the error message.
+   * The queues that have a parent or child of this queue's unfinished flows. Each has the id of one such job, for the
+   * error message.
    */
   readonly flowQueues = new Map<string, string>();
 

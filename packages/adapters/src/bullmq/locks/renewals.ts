@@ -138,8 +138,8 @@ export class Renewals {
     });
     if (this.#locks.size > spareLocksMax + (this.#settings.concurrency ?? 1))
       this.#locks.delete(this.#locks.keys().next().value as string);
-    // A quick fetch shows that the store answers quickly again, so locks need no longer be extended. Renewals cannot
-    // show that if all jobs are too short to need one.
+    // A quick fetch shows that the store answers quickly again, so locks can return to their usual duration. Renewals
+    // cannot show that if all jobs are too short to need one.
     if (performance.now() - sinceMs < slowRenewalMs) this.#latenciesMs[1] = 0;
     if (!this.#isWatching && !this.#settings.skipLockRenewal) void this.#watch();
     if (!mayWait || !isLate(sinceMs, durationMs)) return true;

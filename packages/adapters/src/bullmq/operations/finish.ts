@@ -141,8 +141,8 @@ async function moveToFinished(
 async function isDrained(queue: JobTable, hasFetched: boolean): Promise<boolean> {
   if (hasFetched && (await queue.meta()).fields['paused'] !== undefined) return false;
   const unfinished = ['waiting', 'active', 'prioritized'] as const;
-  // If the batch keeps conflicting, count the jobs instead of reading their keys. The commit does not check a count,
-  // but it would check the keys, which other workers change all the time.
+  // If the batch keeps conflicting, count the jobs first, and read their keys only if there are none. The commit does
+  // not check a count, but it does check the keys, which other workers change all the time.
   for (const state of queue.tx.isStarving ? unfinished : [])
     if ((await queue.tx.count(queue.keys.index(state))) > 0) return false;
   for (const state of unfinished) if ((await queue.first(state, 1)).length > 0) return false;

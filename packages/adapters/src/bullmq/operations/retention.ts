@@ -21,7 +21,7 @@ export async function prefetchRetention(
   if (count === 0 || (count < 0 && age === undefined) || queue.tx.isStarving) return;
   const stored = count > 0 ? await queue.tx.count(queue.keys.index(state)) : 0;
   const excess = count > 0 ? stored + rank + 1 - count : 0;
-  // Read only as many old jobs as will be removed, because each further key can cause a needless conflict with other
+  // Read no more old jobs than `removeExcess` will, because each further key can cause a needless conflict with other
   // workers.
   const wanted = excess > 0 ? Math.min(excess, rank + 1) : 1;
   const entry = excess > 0 || age !== undefined ? (await queue.first(state, wanted))[wanted - 1] : undefined;

@@ -13,14 +13,14 @@ const aheadMaxBytes = 256 * 1024;
 export type Cached = { readonly text: string | null; readonly modRevision: number };
 
 /**
- * The first keys of an index at `revision`, without those that this process has deleted since. The list covers the
- * index up to the key `last`, or the whole index if `last` is null.
+ * The first keys of an index at `revision`, without those that the commits of this cache's owner have deleted since.
+ * The list covers the index up to the key `last`, or the whole index if `last` is null.
  */
 export type Head = { readonly keys: Set<string>; readonly last: string | null; readonly revision: number };
 
 /**
- * Caches the keys of one queue that this process has read and written. Any entry may be stale, so a result is valid
- * only after a commit has checked its reads.
+ * Caches the keys of one queue that a process's producers, or its workers, have read and written. Any entry may be
+ * stale, so a result is valid only after a commit has checked its reads.
  */
 export class ReadCache {
   readonly #queue: QueueKeys;
