@@ -231,6 +231,18 @@ test('a change of a session survives concurrent saves that change nothing', asyn
   assert.equal((await get('a'))?.visits, 1);
 });
 
+test('a change of a session survives an unchanged save when both wait behind another one', async () => {
+  const { store, get, set } = open();
+  const compareAndSet = promisify(store.compareAndSet.bind(store));
+  const dataOf = (visits: number) =>
+    ({ cookie: cookieFor(hourMs), visits, __fastifySessionMetadata: { generation: 'one' } }) as Visit;
+  await set('a', dataOf(0));
+  const first = compareAndSet('a', 'one', dataOf(0));
+  await Promise.resolve();
+  await Promise.all([first, ...[1, 0].map(async (visits) => compareAndSet('a', 'one', dataOf(visits)))]);
+  assert.equal((await get('a'))?.visits, 1);
+});
+
 test('the later of two concurrent saves wins, even if it equals the stored session', async () => {
   const { store, get, set } = open();
   const compareAndSet = promisify(store.compareAndSet.bind(store));

@@ -50,7 +50,9 @@ export class QuorateSessionStore extends session.Store {
   readonly #ttlMs: number;
   /** By the objects that express-session has of them. */
   readonly #stored = new WeakMap<object, StoredSession>();
-  readonly #saves = new KeyBatcher<Save, boolean>(async (saves) => this.#saveAll(saves));
+  readonly #saves = new KeyBatcher<Save, boolean>(async (saves, hasWaited) =>
+    this.#saveAll(saves, hasWaited),
+  );
 
   constructor(options: QuorateSessionStoreOptions) {
     super();
@@ -155,7 +157,7 @@ export class QuorateSessionStore extends session.Store {
   }
 
   /** Returns whether each save found its generation. Each replaces the whole session, so only one is written. */
-  async #saveAll(saves: readonly Save[]): Promise<boolean[]> {
+  async #saveAll(saves: readonly Save[], hasWaited: boolean): Promise<boolean[]> {
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
       const stored = await this.#read((saves[0] as Save).item.sid);
       if (stored === null) return saves.map(() => false);
@@ -166,8 +168,12 @@ export class QuorateSessionStore extends session.Store {
         return true;
       });
       const items = saves.filter((_, index) => areAccepted[index]).map((save) => save.item);
-      // The last save wins, unless it repeats an earlier one: Fastify also saves a session that a request has not changed.
-      const item = [...new Map(items.map((each) => [contentOf(parse(each)), each])).values()].at(-1);
+      // The last save wins, unless it repeats a concurrent one: Fastify also saves a session that a request has not
+      // changed. The stored session counts as a concurrent save if it was written while these saves waited.
+      const distinct = new Map<string, Save['item'] | undefined>();
+      if (hasWaited || attempt > 1) distinct.set(contentOf(parse(stored)), undefined);
+      for (const each of items) distinct.set(contentOf(parse(each)), each);
+      const item = [...distinct.values()].at(-1);
       // The parallel requests of a page all prolong its session. One write is enough.
       if (item === undefined || (attempt > 1 && isSameSave(parse(stored), parse(item)))) return areAccepted;
       if ((await this.#space.putIf(stored.revision, item)) !== null) return areAccepted;

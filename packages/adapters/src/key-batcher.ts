@@ -5,6 +5,9 @@ export const waitingMax = 50_000;
 /** The errors that a single request can cause. Nothing has been written after them. */
 const refusals: ReadonlySet<string> = new Set(['invalid-argument', 'invalid-value', 'request-too-large']);
 
+/** `hasWaited` says that the requests have arrived while the key's previous batch was under way. */
+type Commit<Request, Result> = (requests: readonly Request[], hasWaited: boolean) => Promise<Result[]>;
+
 type Batch<Request, Result> = {
   /** Null once the batch has started. */
   waiting: Request[] | null;
@@ -16,11 +19,11 @@ type Batch<Request, Result> = {
  * all requests that have arrived meanwhile. So a busy key costs one call of the client at a time.
  */
 export class KeyBatcher<Request, Result> {
-  readonly #commit: (requests: readonly Request[]) => Promise<Result[]>;
+  readonly #commit: Commit<Request, Result>;
   readonly #latest = new Map<string, Batch<Request, Result>>();
 
   /** `commit` gets one or more requests for the same key, and returns their results in the same order. */
-  constructor(commit: (requests: readonly Request[]) => Promise<Result[]>) {
+  constructor(commit: Commit<Request, Result>) {
     this.#commit = commit;
   }
 
@@ -40,7 +43,7 @@ export class KeyBatcher<Request, Result> {
   #open(key: string, requests: Request[], previous?: Batch<Request, Result>): Batch<Request, Result> {
     const outcomes = Promise.resolve(previous?.outcomes).then(async () => {
       batch.waiting = null;
-      const settled = await this.#settle(requests);
+      const settled = await this.#settle(requests, previous !== undefined);
       if (this.#latest.get(key) === batch) this.#latest.delete(key);
       return settled;
     });
@@ -49,17 +52,17 @@ export class KeyBatcher<Request, Result> {
     return batch;
   }
 
-  async #settle(requests: readonly Request[]): Promise<PromiseSettledResult<Result>[]> {
+  async #settle(requests: readonly Request[], hasWaited: boolean): Promise<PromiseSettledResult<Result>[]> {
     try {
-      return (await this.#commit(requests)).map((value) => ({ status: 'fulfilled', value }));
+      return (await this.#commit(requests, hasWaited)).map((value) => ({ status: 'fulfilled', value }));
     } catch (reason) {
       if (requests.length === 1 || !(reason instanceof QuorateError && refusals.has(reason.code)))
         return requests.map(() => ({ status: 'rejected', reason }));
       // Split the batch, so that an invalid request does not fail the valid ones.
       const half = Math.floor(requests.length / 2);
       return [
-        ...(await this.#settle(requests.slice(0, half))),
-        ...(await this.#settle(requests.slice(half))),
+        ...(await this.#settle(requests.slice(0, half), hasWaited)),
+        ...(await this.#settle(requests.slice(half), hasWaited)),
       ];
     }
   }
