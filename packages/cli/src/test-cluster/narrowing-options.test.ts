@@ -120,9 +120,14 @@ test('a read of a range refuses the cursor, unless its range continues there', a
         assert.equal((await read({ from: `${after}\0` }, { after })).length, 2);
         assert.equal((await read({ from: prefix, to: after }, { after })).length, 1);
         assert.equal((await read({ prefix }, { after: '' })).length, 3);
-        assert.equal((await read({ from: `${after}\0` }, { after: '2' })).length, 2);
+        assert.equal((await read({ from: `${after}\0`, to: 'a0' }, { after: '2' })).length, 1);
+        assert.equal((await read({ from: prefix, to: after }, { after: '2' })).length, 1);
+        await assert.rejects(read({ from: prefix, to: 'a0' }, { after: '0' }), { code: 'invalid-argument' });
       }
       assert.equal(await client.values(prefix).count({ after: '2' }), 3);
+      const { revision } = await client.put('a/4', '');
+      const inherited = Object.create({ revision: revision - 1, after: '2' });
+      assert.equal(await client.values(prefix).count(inherited), 3);
     });
   });
 });

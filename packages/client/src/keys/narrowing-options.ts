@@ -7,7 +7,7 @@ import { isBytes } from '@quorate/protocol/internal/realms';
 import { toBytes } from '../bytes.ts';
 import { isGiven, isOptions } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
-import { boundNames, checkRange, type KeyRange, nextKey } from './key-range.ts';
+import { afterPrefix, boundNames, checkRange, type KeyRange, nextKey } from './key-range.ts';
 
 /** The options that narrow a read, each with its value that narrows nothing. */
 const narrowingOptions: readonly (readonly [name: string, neutral: number | string])[] = [
@@ -55,12 +55,7 @@ export function checkDeletion(where: string, range: KeyRange, options: unknown):
 /** Throws `invalid-argument` if a read of a range gets the cursor `after`, unless the range continues there already. */
 export function checkCursor(where: string, range: KeyRange, options: unknown): void {
   const after = fieldOf(options, 'after') ?? fieldOf(range, 'after');
-  if (!isGiven(after) || after === '') return;
-  if (isKey(after)) {
-    // The cursor may lack the range's prefix, like that of a typed view.
-    const cursor = toBytes(after);
-    if (endsWith(fieldOf(range, 'to'), cursor) || endsWith(fieldOf(range, 'from'), nextKey(cursor))) return;
-  }
+  if (!isGiven(after) || (isKey(after) && continuesAt(range, toBytes(after)))) return;
   const advice =
     "Begin the range behind the last key, with { from: lastKey + '\\0', to }, or use values(prefix).list({ after }).";
   throw refusal(where, 'after', advice);
@@ -78,8 +73,15 @@ function isKey(value: unknown): value is string | Uint8Array {
   return typeof value === 'string' || isBytes(value);
 }
 
-function endsWith(key: unknown, suffix: Uint8Array): boolean {
-  return isKey(key) && isSameKey(toBytes(key).subarray(-suffix.length), suffix);
+/** Whether the range has left out all keys up to the cursor, in one of the two orders. An empty cursor leaves out none. */
+function continuesAt(range: KeyRange, cursor: Uint8Array): boolean {
+  const [from, to] = [fieldOf(range, 'from'), fieldOf(range, 'to')];
+  if (cursor.length === 0 || isSameKey(to, cursor) || isSameKey(from, nextKey(cursor))) return true;
+  if (!isKey(from)) return false;
+  // The cursor may lack its prefix, like that of a typed view. The range's other bound is then that of the prefix.
+  if (isSameKey(to, Buffer.concat([toBytes(from), cursor]))) return true;
+  const prefix = toBytes(from).subarray(0, -cursor.length - 1);
+  return isSameKey(from, nextKey(Buffer.concat([prefix, cursor]))) && isSameKey(to, afterPrefix(prefix));
 }
 
 function isSameKey(one: unknown, other: unknown): boolean {
