@@ -7,6 +7,8 @@ const lockDuration = 10_000;
 /** Makes a `Renewals` with a fake clock. Each renewal advances the clock to `latencyMs` after the renewal's start. */
 function start(context: TestContext, settings = { lockDuration }) {
   const state = { nowMs: 0, latencyMs: 0, writes: 0 };
+  // A second mock of one method would restore the first mock at the end, and so stop the clock for later test files.
+  context.mock.reset();
   context.mock.method(performance, 'now', () => state.nowMs);
   const renew = async (): Promise<boolean[]> => {
     const endMs = state.nowMs + state.latencyMs;
