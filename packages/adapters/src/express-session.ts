@@ -50,9 +50,10 @@ export class QuorateSessionStore extends session.Store {
   readonly #ttlMs: number;
   /** By the objects that express-session has of them. */
   readonly #stored = new WeakMap<object, StoredSession>();
-  readonly #saves = new KeyBatcher<Save, boolean>(async (saves, hasWaited) =>
-    this.#saveAll(saves, hasWaited),
-  );
+  readonly #saves = new KeyBatcher<Save, boolean>({
+    commit: async (saves, hasWaited) => this.#saveAll(saves, hasWaited),
+    probe: async ({ item }) => this.#space.get(item.sid),
+  });
 
   constructor(options: QuorateSessionStoreOptions) {
     super();

@@ -29,7 +29,10 @@ const storageOptions = new OptionNames<AdapterOptions>(adapterNames, { spellings
 export class QuorateThrottlerStorage {
   readonly #client: QuorateClient;
   readonly #space: KeySpace;
-  readonly #hits = new KeyBatcher<Hit, ThrottlerRecord>(async (hits) => this.#count(hits));
+  readonly #hits = new KeyBatcher<Hit, ThrottlerRecord>({
+    commit: async (hits) => this.#count(hits),
+    probe: async ({ name, key }) => this.#space.get(`${name}/${key}`),
+  });
 
   constructor(options: AdapterOptions) {
     storageOptions.check('QuorateThrottlerStorage', options, arguments[1]);
