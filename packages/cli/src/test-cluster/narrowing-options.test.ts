@@ -128,6 +128,14 @@ test('a read of a range refuses the cursor, unless its range continues there', a
       const { revision } = await client.put('a/4', '');
       const inherited = Object.create({ revision: revision - 1, after: '2' });
       assert.equal(await client.values(prefix).count(inherited), 3);
+      class Page {
+        readonly #revision = revision - 1;
+        readonly after = '2';
+        get revision(): number {
+          return this.#revision;
+        }
+      }
+      assert.equal(await client.values(prefix).count(new Page()), 3);
     });
   });
 });
