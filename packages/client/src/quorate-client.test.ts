@@ -343,6 +343,8 @@ test('members, status and health', async (context) => {
   );
   assert.equal(await client.health(), 'serving');
   await assert.rejects(client.status('elsewhere:1'), { code: 'invalid-argument' });
+  for (const endpoint of [undefined, { timeoutMs: 100 }])
+    await assert.rejects(client.status(endpoint), { code: 'invalid-argument', message: /must be a string/ });
 });
 
 test('calls with wrong arguments reject without sending a request', async (context) => {

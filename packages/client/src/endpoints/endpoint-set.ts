@@ -3,7 +3,7 @@ import type { Settings } from '../client-options.ts';
 import type { Connection } from '../transport/connection.ts';
 import { type Endpoint, parseEndpoint } from '../transport/endpoint.ts';
 import { NetworkConnection } from '../transport/network-connection.ts';
-import { QuorateError, type QuorateErrorDetails } from '../quorate-error.ts';
+import { describeType, QuorateError, type QuorateErrorDetails } from '../quorate-error.ts';
 import { Route } from './route.ts';
 
 export type { Route };
@@ -167,6 +167,12 @@ function soonest(routes: readonly Route[]): Route {
 
 /** The route to an endpoint that a program has named. Throws `invalid-argument` if the client does not have it. */
 export function routeTo({ routes }: EndpointSet, endpoint: string): Route {
+  if (typeof endpoint !== 'string') {
+    const hint = "Give one of the client's endpoints, such as '127.0.0.1:2379'.";
+    throw new QuorateError('invalid-argument', `endpoint must be a string, got ${describeType(endpoint)}`, {
+      hint,
+    });
+  }
   const { address } = parseEndpoint(endpoint);
   const route = routes.find((each) => each.endpoint.address === address);
   if (route !== undefined) return route;
