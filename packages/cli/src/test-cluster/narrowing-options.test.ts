@@ -122,6 +122,11 @@ test('a read of a range refuses the cursor, unless its range continues there', a
         assert.equal((await read({ prefix }, { after: '' })).length, 3);
         assert.equal((await read({ from: `${after}\0`, to: 'a0' }, { after: '2' })).length, 1);
         assert.equal((await read({ from: prefix, to: after }, { after: '2' })).length, 1);
+        for (const cursor of ['2', 2]) {
+          assert.equal((await read({ from: `${after}\0`, to: 'a/~' }, { after: cursor })).length, 1);
+          assert.equal((await read({ from: `${after}\0` }, { after: cursor })).length, 2);
+          assert.equal((await read({ from: 'a/1', to: after }, { after: cursor })).length, 1);
+        }
         await assert.rejects(read({ from: prefix, to: 'a0' }, { after: '0' }), { code: 'invalid-argument' });
       }
       assert.equal(await client.values(prefix).count({ after: '2' }), 3);

@@ -55,7 +55,8 @@ export function checkDeletion(where: string, range: KeyRange, options: unknown):
 /** Throws `invalid-argument` if a read of a range gets the cursor `after`, unless the range continues there already. */
 export function checkCursor(where: string, range: KeyRange, options: unknown): void {
   const after = fieldOf(options, 'after') ?? fieldOf(range, 'after');
-  if (!isGiven(after) || (isKey(after) && continuesAt(range, toBytes(after)))) return;
+  const cursor = typeof after === 'number' || typeof after === 'bigint' ? String(after) : after;
+  if (!isGiven(cursor) || (isKey(cursor) && continuesAt(range, toBytes(cursor)))) return;
   const advice =
     "Begin the range behind the last key, with { from: lastKey + '\\0', to }, or use values(prefix).list({ after }).";
   throw refusal(where, 'after', advice);
@@ -73,15 +74,21 @@ function isKey(value: unknown): value is string | Uint8Array {
   return typeof value === 'string' || isBytes(value);
 }
 
-/** Whether the range has left out all keys up to the cursor, in one of the two orders. An empty cursor leaves out none. */
+/**
+ * Whether the range has left out all keys up to the cursor, in one of the two orders. An empty cursor leaves out none.
+ * The cursor may lack its prefix, like that of a typed view.
+ */
 function continuesAt(range: KeyRange, cursor: Uint8Array): boolean {
   const [from, to] = [fieldOf(range, 'from'), fieldOf(range, 'to')];
-  if (cursor.length === 0 || isSameKey(to, cursor) || isSameKey(from, nextKey(cursor))) return true;
-  if (!isKey(from)) return false;
-  // The cursor may lack its prefix, like that of a typed view. The range's other bound is then that of the prefix.
-  if (isSameKey(to, Buffer.concat([toBytes(from), cursor]))) return true;
-  const prefix = toBytes(from).subarray(0, -cursor.length - 1);
-  return isSameKey(from, nextKey(Buffer.concat([prefix, cursor]))) && isSameKey(to, afterPrefix(prefix));
+  if (cursor.length === 0 || isSameKey(to, cursor) || endsWith(from, nextKey(cursor))) return true;
+  // The range from "a/" to "a0" is a whole prefix, whose end matches a cursor such as "0" only by chance.
+  const isWholePrefix =
+    isKey(from) && endsWith(from, toBytes('/')) && isSameKey(to, afterPrefix(toBytes(from)));
+  return endsWith(to, cursor) && !isWholePrefix;
+}
+
+function endsWith(key: unknown, end: Uint8Array): boolean {
+  return isKey(key) && isSameKey(toBytes(key).subarray(-end.length), end);
 }
 
 function isSameKey(one: unknown, other: unknown): boolean {
