@@ -243,6 +243,20 @@ test('a change of a session survives an unchanged save when both wait behind ano
   assert.equal((await get('a'))?.visits, 1);
 });
 
+test('a change of a session survives an unchanged save that arrives while the change is written', async () => {
+  const { store, get, set } = open();
+  const compareAndSet = promisify(store.compareAndSet.bind(store));
+  const dataOf = (visits: number) =>
+    ({ cookie: cookieFor(hourMs), visits, __fastifySessionMetadata: { generation: 'one' } }) as Visit;
+  await set('a', dataOf(0));
+  const first = [0, 1].map(async (visits) => compareAndSet('a', 'one', dataOf(visits)));
+  await Promise.resolve();
+  await Promise.all([...first, compareAndSet('a', 'one', dataOf(0))]);
+  assert.equal((await get('a'))?.visits, 1);
+  await compareAndSet('a', 'one', dataOf(0));
+  assert.equal((await get('a'))?.visits, 0);
+});
+
 test('the later of two concurrent saves wins, even if it equals the stored session', async () => {
   const { store, get, set } = open();
   const compareAndSet = promisify(store.compareAndSet.bind(store));

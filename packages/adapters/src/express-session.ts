@@ -36,6 +36,9 @@ type StoredSession = {
 /** A call of `compareAndSet`. `generation` is the one that the stored session must have. */
 type Save = { readonly generation: string; readonly item: ReturnType<typeof toItem> };
 
+/** The result of a save. `contents` has those of its batch's accepted saves, or none if they all repeated earlier ones. */
+type Saved = { readonly isAccepted: boolean; readonly contents: readonly string[] };
+
 type Request = Parameters<session.Store['createSession']>[0];
 type Callback<Result = void> = (error: unknown, result?: Result) => void;
 
@@ -50,16 +53,19 @@ export class QuorateSessionStore extends session.Store {
   readonly #ttlMs: number;
   /** By the objects that express-session has of them. */
   readonly #stored = new WeakMap<object, StoredSession>();
-  readonly #saves = new KeyBatcher<Save, boolean>({
-    commit: async (saves, hasWaited) => this.#saveAll(saves, hasWaited),
-    probe: async ({ item }) => this.#space.get(item.sid),
-  });
+  readonly #saves: KeyBatcher<Save, Saved>;
 
   constructor(options: QuorateSessionStoreOptions) {
     super();
     storeOptions.check('QuorateSessionStore', options, arguments[1]);
     const { client, prefix = 'sessions/', ttl } = options;
     this.#space = new KeySpace(client, prefix);
+    this.#saves = new KeyBatcher({
+      commit: async (saves, previous) => this.#saveAll(saves, previous?.contents ?? []),
+      // A write whose condition is never true, because a cluster may answer reads while its writes hang.
+      probe: async ({ item }) => this.#space.putIf(Number.MAX_SAFE_INTEGER, item),
+      timeoutMs: () => client.defaultTimeoutMs,
+    });
     this.#ttlMs = (ttl ?? 24 * 60 * 60) * 1_000;
     // No error, because an application whose cookies all have a `maxAge` works with any value.
     if (!(this.#ttlMs > 0 && this.#ttlMs < Infinity)) {
@@ -153,15 +159,18 @@ export class QuorateSessionStore extends session.Store {
 
   async #compareAndSet(sid: string, generation: string, data: SessionData): Promise<void> {
     const item = toItem(sid, JSON.stringify(data), Math.max(1, this.#ttlOf(data, null)));
-    if (await this.#saves.add(sid, { generation, item })) return;
+    if ((await this.#saves.add(sid, { generation, item })).isAccepted) return;
     throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' });
   }
 
-  /** Returns whether each save found its generation. Each replaces the whole session, so only one is written. */
-  async #saveAll(saves: readonly Save[], hasWaited: boolean): Promise<boolean[]> {
+  /**
+   * Accepts each save that finds its generation. Each replaces the whole session, so only one is written. `earlier` has
+   * the contents of the saves that were under way when these arrived.
+   */
+  async #saveAll(saves: readonly Save[], earlier: readonly string[]): Promise<Saved[]> {
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
       const stored = await this.#read((saves[0] as Save).item.sid);
-      if (stored === null) return saves.map(() => false);
+      if (stored === null) return saves.map(() => ({ isAccepted: false, contents: [] }));
       let current = generationOf(stored);
       const areAccepted = saves.map(({ generation, item }) => {
         if (generation !== current) return false;
@@ -169,15 +178,17 @@ export class QuorateSessionStore extends session.Store {
         return true;
       });
       const items = saves.filter((_, index) => areAccepted[index]).map((save) => save.item);
+      const own = new Map(items.map((each) => [contentOf(parse(each)), each]));
       // The last save wins, unless it repeats a concurrent one: Fastify also saves a session that a request has not
       // changed. The stored session counts as a concurrent save if it was written while these saves waited.
-      const distinct = new Map<string, Save['item'] | undefined>();
-      if (hasWaited || attempt > 1) distinct.set(contentOf(parse(stored)), undefined);
-      for (const each of items) distinct.set(contentOf(parse(each)), each);
-      const item = [...distinct.values()].at(-1);
+      const storedContent = contentOf(parse(stored));
+      const concurrent = new Set(earlier.length > 0 || attempt > 1 ? [...earlier, storedContent] : []);
+      const item = own.get([...own.keys()].findLast((content) => !concurrent.has(content)) ?? storedContent);
+      const contents = item === undefined ? [] : [...own.keys()];
+      const results = areAccepted.map((isAccepted) => ({ isAccepted, contents }));
       // The parallel requests of a page all prolong its session. One write is enough.
-      if (item === undefined || (attempt > 1 && isSameSave(parse(stored), parse(item)))) return areAccepted;
-      if ((await this.#space.putIf(stored.revision, item)) !== null) return areAccepted;
+      if (item === undefined || (attempt > 1 && isSameSave(parse(stored), parse(item)))) return results;
+      if ((await this.#space.putIf(stored.revision, item)) !== null) return results;
     }
     throw new QuorateError(
       'conflict',

@@ -7,17 +7,18 @@ import { QuorateError } from '@quorate/client';
 import { ManualClock } from '@quorate/client/testing';
 import { KeyBatcher, waitingMax } from './key-batcher.ts';
 
+const timeoutMs = () => 1_000;
 const probe = async () => null;
 
-/** A batcher whose calls fail after a second, until `recover` is called. A request is the time of its arrival. */
-function inOutage(commitFailure: QuorateError) {
+/** A batcher whose calls fail after `failMs`, until `recover` is called. A request is the time of its arrival. */
+function inOutage(commitFailure: QuorateError, failMs = timeoutMs()) {
   const clock = new ManualClock();
   const recovery = Promise.withResolvers<void>();
   const committed: number[] = [];
   const ends: Record<number, string> = {};
   const answer = async (failure: QuorateError) => {
     const timeout = Promise.withResolvers<void>();
-    const cancel = clock.setTimer(1_000, () => timeout.reject(failure));
+    const cancel = clock.setTimer(failMs, () => timeout.reject(failure));
     await Promise.race([recovery.promise, timeout.promise]).finally(cancel);
   };
   const batcher = new KeyBatcher<number, number>(
@@ -28,6 +29,7 @@ function inOutage(commitFailure: QuorateError) {
         return [...requests];
       },
       probe: async () => answer(new QuorateError('no-leader', 'no answer')),
+      timeoutMs,
     },
     clock,
   );
@@ -75,6 +77,37 @@ test('after an outage, only the requests that have not timed out are committed',
   assert.equal(clock.pending, 0);
 });
 
+test('if calls give up early, a request fails only after a whole call of its time has failed', async () => {
+  const { committed, ends, runUntil, recover } = inOutage(new QuorateError('no-leader', 'no answer'), 400);
+  await runUntil(1_100, [0, 100, 500]);
+  recover();
+  await runUntil(1_200, []);
+  assert.deepEqual(ends, {
+    0: 'no-leader, none after 400',
+    100: 'no-leader, none after 700',
+    500: 'done after 600',
+  });
+  assert.deepEqual(committed, [500]);
+});
+
+test('a batch gets the last result of the batch that it has waited for, unless that has failed', async () => {
+  const seen: (number | undefined)[] = [];
+  const commit = async (requests: readonly number[], previous: number | undefined) => {
+    seen.push(previous);
+    await nextIteration();
+    if (requests.includes(3)) throw new QuorateError('no-leader', 'no answer');
+    return [...requests];
+  };
+  const batcher = new KeyBatcher<number, number>({ commit, probe, timeoutMs }, new ManualClock());
+  const first = Promise.all([batcher.add('a', 1), batcher.add('a', 2)]);
+  await Promise.resolve();
+  const second = assert.rejects(batcher.add('a', 3), { code: 'no-leader' });
+  await first;
+  await Promise.all([second, batcher.add('a', 4)]);
+  await batcher.add('a', 5);
+  assert.deepEqual(seen, [undefined, 2, undefined, undefined]);
+});
+
 test('a slow failure that is no outage does not limit the requests behind it', async () => {
   const { ends, runUntil, recover } = inOutage(new QuorateError('conflict', 'others were quicker'));
   await runUntil(1_500, [0, 200]);
@@ -89,7 +122,8 @@ test('a commit with an unknown outcome fails only its own requests, and is not r
   const batcher = new KeyBatcher<number, number>(
     {
       commit: async (requests) => (batches.push(requests) === 1 ? first.promise : [...requests]),
-      probe: async () => batches.push([]),
+      probe,
+      timeoutMs,
     },
     new ManualClock(),
   );
@@ -104,7 +138,11 @@ test('a commit with an unknown outcome fails only its own requests, and is not r
 });
 
 test('a full backlog refuses requests for its own key, until it has been committed', async () => {
-  const batcher = new KeyBatcher<number, number>({ commit: async (requests) => [...requests], probe });
+  const batcher = new KeyBatcher<number, number>({
+    commit: async (requests) => [...requests],
+    probe,
+    timeoutMs,
+  });
   const admitted = Array.from({ length: waitingMax }, (_, n) => batcher.add('a', n));
   const refused = assert.rejects(batcher.add('a', 0), { code: 'client-overloaded' });
   assert.equal(await batcher.add('b', 1), 1);
@@ -119,6 +157,7 @@ test('a key keeps nothing after its last batch', async () => {
   const batcher = new KeyBatcher<number, object>({
     commit: async (requests) => requests.map(() => ({})),
     probe,
+    timeoutMs,
   });
   const result = new WeakRef(await batcher.add('a', 1));
   await nextIteration();

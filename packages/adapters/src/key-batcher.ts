@@ -6,17 +6,17 @@ import { type Clock, QuorateError } from '@quorate/client';
 export const waitingMax = 50_000;
 /** The errors that a single request can cause. Nothing has been written after them. */
 const refusals: ReadonlySet<string> = new Set(['invalid-argument', 'invalid-value', 'request-too-large']);
-/** A call that fails sooner has hardly delayed the requests behind it, and its duration is not taken for a timeout. */
-const timeoutMinMs = 100;
 
 type KeyCalls<Request, Result> = {
   /**
-   * Gets one or more requests for the same key, and returns their results in the same order. `hasWaited` says that they
-   * have arrived while the key's previous batch was under way.
+   * Gets one or more requests for the same key, and returns their results in the same order. If they have arrived while
+   * the key's previous batch was under way, and that batch has succeeded, `previous` is its last result.
    */
-  readonly commit: (requests: readonly Request[], hasWaited: boolean) => Promise<Result[]>;
-  /** Reads the request's key, to find out whether the cluster answers. */
+  readonly commit: (requests: readonly Request[], previous: Result | undefined) => Promise<Result[]>;
+  /** A call on the request's key that changes nothing, and finds out whether the cluster answers again. */
   readonly probe: (request: Request) => Promise<unknown>;
+  /** The client's timeout of one call. The clients of earlier releases do not tell it, so only a failed probe ends a wait. */
+  readonly timeoutMs: () => number | undefined;
 };
 
 type BatcherClock = Pick<Clock, 'nowMs' | 'setTimer'>;
@@ -28,21 +28,19 @@ type Waiter<Request, Result> = {
   readonly reject: (reason: unknown) => void;
 };
 
-/** A call has failed after `timeoutMs`, because the cluster did not answer. `error` is for the requests behind it. */
-type Outage = { readonly error: QuorateError; readonly timeoutMs: number };
-
 type Batch<Request, Result> = {
   /** In the order of arrival. Null once the batch has started. */
   waiting: Waiter<Request, Result>[] | null;
-  readonly ended: Promise<Outage | null>;
+  /** The outcome of its last request. Undefined if all its requests have failed before it started. */
+  readonly ended: Promise<PromiseSettledResult<Result> | undefined>;
 };
 
 /**
  * Group commit for requests that read and then write one key. A key has one batch under way, and the next batch takes
  * all requests that have arrived meanwhile. So a busy key costs one call of the client at a time.
  *
- * In an outage, the wait for the previous batch counts towards a request's timeout, so that the request fails as soon
- * as a call of its own would.
+ * After a batch has failed in an outage, the next one starts only when a probe has succeeded. Until then, a request's
+ * whole wait counts towards its timeout, so that it does not wait for one timeout after the other.
  */
 export class KeyBatcher<Request, Result> {
   readonly #calls: KeyCalls<Request, Result>;
@@ -68,21 +66,20 @@ export class KeyBatcher<Request, Result> {
 
   #open(key: string): Waiter<Request, Result>[] {
     const waiting: Waiter<Request, Result>[] = [];
-    const previous = this.#latest.get(key)?.ended;
-    const ended = Promise.resolve(previous).then(async (outage) => {
-      while (outage && waiting.length > 0) outage = await this.#probe(waiting, outage);
+    const ended = Promise.resolve(this.#latest.get(key)?.ended).then(async (previous) => {
+      let outage = previous?.status === 'rejected' ? outageOf(previous.reason) : null;
+      while (outage !== null && waiting.length > 0) outage = await this.#probe(waiting, outage);
       batch.waiting = null;
-      const startMs = this.#clock.nowMs();
       const requests = waiting.map(({ request }) => request);
-      const outcomes = requests.length > 0 ? await this.#settle(requests, previous !== undefined) : [];
+      const result = previous?.status === 'fulfilled' ? previous.value : undefined;
+      const outcomes = requests.length > 0 ? await this.#settle(requests, result) : [];
       if (this.#latest.get(key) === batch) this.#latest.delete(key);
       for (const [index, outcome] of outcomes.entries()) {
         const { resolve, reject } = waiting[index] as Waiter<Request, Result>;
         if (outcome.status === 'fulfilled') resolve(outcome.value);
         else reject(outcome.reason);
       }
-      const last = outcomes.at(-1);
-      return last?.status === 'rejected' ? outageOf(last.reason, this.#clock.nowMs() - startMs) : null;
+      return outcomes.at(-1);
     });
     const batch: Batch<Request, Result> = { waiting, ended };
     this.#latest.set(key, batch);
@@ -90,55 +87,70 @@ export class KeyBatcher<Request, Result> {
   }
 
   /**
-   * Reads the key once, and meanwhile removes and rejects each request that has waited for the outage's timeout.
-   * Returns null if the outage is over. Any other failure of the read is left to the batch, which reads the key too.
+   * Probes once, and meanwhile rejects each request whose time is up. If the outage goes on, rejects the requests that
+   * have waited for the whole probe, and returns the error. Any other failure is left to the batch, which meets it too.
    */
-  async #probe(waiting: Waiter<Request, Result>[], { error, timeoutMs }: Outage): Promise<Outage | null> {
-    const clock = this.#clock;
-    const startMs = clock.nowMs();
+  async #probe(waiting: Waiter<Request, Result>[], outage: QuorateError): Promise<QuorateError | null> {
+    const startMs = this.#clock.nowMs();
     const { request } = waiting[0] as Waiter<Request, Result>;
     let cancelTimer: (() => void) | undefined;
+    const timeoutMs = this.#calls.timeoutMs();
     const expire = (): void => {
-      const overdueMs = clock.nowMs() - timeoutMs;
-      const next = waiting.findIndex(({ arrivedMs }) => arrivedMs > overdueMs);
-      for (const { reject } of waiting.splice(0, next === -1 ? waiting.length : next)) reject(error);
-      if (waiting[0]) cancelTimer = clock.setTimer(waiting[0].arrivedMs - overdueMs, expire);
+      if (timeoutMs === undefined) return;
+      const overdueMs = this.#clock.nowMs() - timeoutMs;
+      rejectUntil(waiting, overdueMs, outage);
+      if (waiting[0]) cancelTimer = this.#clock.setTimer(waiting[0].arrivedMs - overdueMs, expire);
     };
     expire();
     try {
       await this.#calls.probe(request);
       return null;
     } catch (reason) {
-      return outageOf(reason, clock.nowMs() - startMs);
+      const error = outageOf(reason);
+      if (error !== null) rejectUntil(waiting, startMs, error);
+      return error;
     } finally {
       cancelTimer?.();
     }
   }
 
-  async #settle(requests: readonly Request[], hasWaited: boolean): Promise<PromiseSettledResult<Result>[]> {
+  async #settle(
+    requests: readonly Request[],
+    previous: Result | undefined,
+  ): Promise<PromiseSettledResult<Result>[]> {
     try {
-      return (await this.#calls.commit(requests, hasWaited)).map((value) => ({ status: 'fulfilled', value }));
+      return (await this.#calls.commit(requests, previous)).map((value) => ({ status: 'fulfilled', value }));
     } catch (reason) {
       if (requests.length === 1 || !(reason instanceof QuorateError && refusals.has(reason.code)))
         return requests.map(() => ({ status: 'rejected', reason }));
       // Split the batch, so that an invalid request does not fail the valid ones.
       const half = Math.floor(requests.length / 2);
       return [
-        ...(await this.#settle(requests.slice(0, half), hasWaited)),
-        ...(await this.#settle(requests.slice(half), hasWaited)),
+        ...(await this.#settle(requests.slice(0, half), previous)),
+        ...(await this.#settle(requests.slice(half), previous)),
       ];
     }
   }
 }
 
-/** The client does not tell its `timeoutMs`, so the duration of the failed call stands for it. */
-function outageOf(reason: unknown, timeoutMs: number): Outage | null {
-  if (!(reason instanceof QuorateError) || timeoutMs < timeoutMinMs) return null;
-  if (reason.isOutage) return { error: reason, timeoutMs };
+/** Removes and rejects the requests that had arrived by `arrivedMs`. */
+function rejectUntil<Request, Result>(
+  waiting: Waiter<Request, Result>[],
+  arrivedMs: number,
+  error: QuorateError,
+): void {
+  const later = waiting.findIndex((waiter) => waiter.arrivedMs > arrivedMs);
+  for (const { reject } of waiting.splice(0, later === -1 ? waiting.length : later)) reject(error);
+}
+
+/** The error for the requests that wait behind a failed call, or null if the failure was no outage. */
+function outageOf(reason: unknown): QuorateError | null {
+  if (!(reason instanceof QuorateError)) return null;
+  if (reason.isOutage) return reason;
   if (reason.outcome !== 'unknown') return null;
-  // The requests behind that write were never sent, so their outcome is known.
+  // Those requests were never sent, so their outcome is known.
   const message = 'the cluster has not answered since an earlier write of the same key';
-  return { error: new QuorateError('deadline-exceeded', message, { cause: reason }), timeoutMs };
+  return new QuorateError('deadline-exceeded', message, { cause: reason });
 }
 
 const processClock: BatcherClock = {

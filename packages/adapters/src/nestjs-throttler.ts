@@ -32,6 +32,7 @@ export class QuorateThrottlerStorage {
   readonly #hits = new KeyBatcher<Hit, ThrottlerRecord>({
     commit: async (hits) => this.#count(hits),
     probe: async ({ name, key }) => this.#space.get(`${name}/${key}`),
+    timeoutMs: () => this.#client.defaultTimeoutMs,
   });
 
   constructor(options: AdapterOptions) {

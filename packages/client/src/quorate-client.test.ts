@@ -366,3 +366,8 @@ test('many calls can share a signal and a connection', async (context) => {
   assert.equal(await client.count({ prefix: 'k' }), 200);
   assert.equal(member.connections, 1);
 });
+
+test('a client and its namespaces tell their default timeout', async () => {
+  await using client = new QuorateClient({ endpoints: '127.0.0.1:1', timeoutMs: 1_234 });
+  assert.deepEqual([client.defaultTimeoutMs, client.namespace('a/').defaultTimeoutMs], [1_234, 1_234]);
+});
