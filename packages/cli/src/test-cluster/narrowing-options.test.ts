@@ -111,7 +111,7 @@ test('a read of a range refuses the cursor, unless its range continues there', a
     const query = { prefix, after };
     await warningsOf(async () => {
       for (const read of reads) {
-        for (const call of [[{ prefix }, { after }], [query], [query, query], [{ from: after }, { after }]])
+        for (const call of [[{ prefix }, { after }], [query], [query, query], [{ from: prefix }, { after }]])
           await assert.rejects(read(...call), {
             code: 'invalid-argument',
             message: /no option after\. Begin/,
@@ -127,6 +127,11 @@ test('a read of a range refuses the cursor, unless its range continues there', a
           assert.equal((await read({ from: `${after}\0` }, { after: cursor })).length, 2);
           assert.equal((await read({ from: 'a/1', to: after }, { after: cursor })).length, 1);
         }
+        assert.equal((await read({ prefix }, { after: 0 })).length, 3);
+        assert.equal((await read({ from: 'a/3', to: 'a0' }, { after: 2 })).length, 1);
+        assert.equal((await read({ from: after, to: 'a0' }, { after })).length, 2);
+        assert.equal((await read({ from: 'a/3', to: 'a0' }, { after: btoa(after) })).length, 1);
+        await assert.rejects(read({ from: 'a/1', to: 'a/9' }, { after }), { code: 'invalid-argument' });
         await assert.rejects(read({ from: prefix, to: 'a0' }, { after: '0' }), { code: 'invalid-argument' });
       }
       assert.equal(await client.values(prefix).count({ after: '2' }), 3);

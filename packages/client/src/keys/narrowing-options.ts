@@ -7,7 +7,7 @@ import { isBytes } from '@quorate/protocol/internal/realms';
 import { toBytes } from '../bytes.ts';
 import { isGiven, isOptions } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
-import { afterPrefix, boundNames, checkRange, type KeyRange, nextKey } from './key-range.ts';
+import { afterPrefix, boundNames, checkRange, type KeyRange } from './key-range.ts';
 
 /** The options that narrow a read, each with its value that narrows nothing. */
 const narrowingOptions: readonly (readonly [name: string, neutral: number | string])[] = [
@@ -25,6 +25,8 @@ const inBatches =
   'those: transaction().then(...items.map(({ key }) => operation.delete(key))).commit().';
 
 const inRange = 'Give the bounds in the range, as { from, to } without a prefix.';
+
+const slash = '/'.charCodeAt(0);
 
 let hasWarnedOfOpenEnd = false;
 
@@ -52,11 +54,10 @@ export function checkDeletion(where: string, range: KeyRange, options: unknown):
   );
 }
 
-/** Throws `invalid-argument` if a read of a range gets the cursor `after`, unless the range continues there already. */
+/** Throws `invalid-argument` if a read of a range gets the cursor `after`, and the range plainly does not continue there. */
 export function checkCursor(where: string, range: KeyRange, options: unknown): void {
   const after = fieldOf(options, 'after') ?? fieldOf(range, 'after');
-  const cursor = typeof after === 'number' || typeof after === 'bigint' ? String(after) : after;
-  if (!isGiven(cursor) || (isKey(cursor) && continuesAt(range, toBytes(cursor)))) return;
+  if (!isGiven(after) || !ignoresCursor(range, after)) return;
   const advice =
     "Begin the range behind the last key, with { from: lastKey + '\\0', to }, or use values(prefix).list({ after }).";
   throw refusal(where, 'after', advice);
@@ -75,20 +76,22 @@ function isKey(value: unknown): value is string | Uint8Array {
 }
 
 /**
- * Whether the range has left out all keys up to the cursor, in one of the two orders. An empty cursor leaves out none.
- * The cursor may lack its prefix, like that of a typed view.
+ * A program can derive its bounds from its cursor in any way. So only two kinds of range count as ignoring it: a whole
+ * prefix, and one that has the cursor strictly inside while neither bound contains it as a part.
  */
-function continuesAt(range: KeyRange, cursor: Uint8Array): boolean {
-  const [from, to] = [fieldOf(range, 'from'), fieldOf(range, 'to')];
-  if (cursor.length === 0 || isSameKey(to, cursor) || endsWith(from, nextKey(cursor))) return true;
-  // The range from "a/" to "a0" is a whole prefix, whose end matches a cursor such as "0" only by chance.
-  const isWholePrefix =
-    isKey(from) && endsWith(from, toBytes('/')) && isSameKey(to, afterPrefix(toBytes(from)));
-  return endsWith(to, cursor) && !isWholePrefix;
+function ignoresCursor(range: KeyRange, after: unknown): boolean {
+  const isFirstPage = isKey(after) ? after.length === 0 : Number(after) <= 0;
+  if (isFirstPage) return false;
+  const [from, to] = ['from', 'to'].map((name) => bufferOf(fieldOf(range, name)));
+  const isWholePrefix = from?.at(-1) === slash && isSameKey(to, afterPrefix(from));
+  if (isWholePrefix || isGiven(fieldOf(range, 'prefix'))) return true;
+  const cursor = bufferOf(after);
+  if (cursor === null || from?.includes(cursor) || to?.includes(cursor)) return false;
+  return (!from || from.compare(cursor) < 0) && (!to || to.compare(cursor) > 0);
 }
 
-function endsWith(key: unknown, end: Uint8Array): boolean {
-  return isKey(key) && isSameKey(toBytes(key).subarray(-end.length), end);
+function bufferOf(key: unknown): Buffer | null {
+  return isKey(key) ? Buffer.from(toBytes(key)) : null;
 }
 
 function isSameKey(one: unknown, other: unknown): boolean {
