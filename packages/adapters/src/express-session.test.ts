@@ -257,6 +257,36 @@ test('a change of a session survives an unchanged save that arrives while the ch
   assert.equal((await get('a'))?.visits, 0);
 });
 
+test('a save that repeats the previous one is written if another process has replaced the session', async (context) => {
+  const { store, get, set } = open();
+  const compareAndSet = promisify(store.compareAndSet.bind(store));
+  const dataOf = (visits: number) => ({ cookie: cookieFor(hourMs), visits }) as Visit;
+  await set('a', dataOf(0));
+  const read = client.get.bind(client);
+  context.mock.method(client, 'get').mock.mockImplementationOnce(async (key) => {
+    await set('a', dataOf(2));
+    return read(key);
+  }, 1);
+  const first = compareAndSet('a', 'a', dataOf(1));
+  await Promise.resolve();
+  await Promise.all([first, compareAndSet('a', 'a', dataOf(1))]);
+  assert.equal((await get('a'))?.visits, 1);
+});
+
+test('a change that began after a save had returned survives the repeats of that save', async () => {
+  const { store, get, set } = open();
+  const compareAndSet = promisify(store.compareAndSet.bind(store));
+  const save = async (visits: number) =>
+    compareAndSet('a', 'a', { cookie: cookieFor(hourMs), visits } as Visit);
+  await set('a', { cookie: cookieFor(hourMs), visits: 0 });
+  const first = Promise.all([0, 1].map(save));
+  await Promise.resolve();
+  const repeats = Promise.all([0, 1].map(save));
+  await first;
+  await Promise.all([repeats, save(0)]);
+  assert.equal((await get('a'))?.visits, 0);
+});
+
 test('the later of two concurrent saves wins, even if it equals the stored session', async () => {
   const { store, get, set } = open();
   const compareAndSet = promisify(store.compareAndSet.bind(store));

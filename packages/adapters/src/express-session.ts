@@ -36,8 +36,11 @@ type StoredSession = {
 /** A call of `compareAndSet`. `generation` is the one that the stored session must have. */
 type Save = { readonly generation: string; readonly item: ReturnType<typeof toItem> };
 
-/** The result of a save. `contents` has those of its batch's accepted saves, or none if they all repeated earlier ones. */
-type Saved = { readonly isAccepted: boolean; readonly contents: readonly string[] };
+/** What a batch has left in the store: the session's revision, and the contents of the saves that this write stands for. */
+type Written = { readonly revision: number; readonly contents: readonly string[] };
+
+/** The result of a save. `written` is null if its batch had nothing to write. */
+type Saved = { readonly isAccepted: boolean; readonly written: Written | null };
 
 type Request = Parameters<session.Store['createSession']>[0];
 type Callback<Result = void> = (error: unknown, result?: Result) => void;
@@ -61,9 +64,9 @@ export class QuorateSessionStore extends session.Store {
     const { client, prefix = 'sessions/', ttl } = options;
     this.#space = new KeySpace(client, prefix);
     this.#saves = new KeyBatcher({
-      commit: async (saves, previous) => this.#saveAll(saves, previous?.contents ?? []),
-      // A write whose condition is never true, because a cluster may answer reads while its writes hang.
-      probe: async ({ item }) => this.#space.putIf(Number.MAX_SAFE_INTEGER, item),
+      commit: async (saves, previous) => this.#saveAll(saves, previous?.written ?? null),
+      // A cluster may answer reads while its writes hang.
+      probe: async ({ item }) => this.#space.writeNothing(item.sid),
       timeoutMs: () => client.defaultTimeoutMs,
     });
     this.#ttlMs = (ttl ?? 24 * 60 * 60) * 1_000;
@@ -164,13 +167,13 @@ export class QuorateSessionStore extends session.Store {
   }
 
   /**
-   * Accepts each save that finds its generation. Each replaces the whole session, so only one is written. `earlier` has
-   * the contents of the saves that were under way when these arrived.
+   * Accepts each save that finds its generation. Each replaces the whole session, so only one is written. `earlier` is
+   * the write that was under way when these saves arrived.
    */
-  async #saveAll(saves: readonly Save[], earlier: readonly string[]): Promise<Saved[]> {
+  async #saveAll(saves: readonly Save[], earlier: Written | null): Promise<Saved[]> {
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
       const stored = await this.#read((saves[0] as Save).item.sid);
-      if (stored === null) return saves.map(() => ({ isAccepted: false, contents: [] }));
+      if (stored === null) return saves.map(() => ({ isAccepted: false, written: null }));
       let current = generationOf(stored);
       const areAccepted = saves.map(({ generation, item }) => {
         if (generation !== current) return false;
@@ -182,13 +185,17 @@ export class QuorateSessionStore extends session.Store {
       // The last save wins, unless it repeats a concurrent one: Fastify also saves a session that a request has not
       // changed. The stored session counts as a concurrent save if it was written while these saves waited.
       const storedContent = contentOf(parse(stored));
-      const concurrent = new Set(earlier.length > 0 || attempt > 1 ? [...earlier, storedContent] : []);
-      const item = own.get([...own.keys()].findLast((content) => !concurrent.has(content)) ?? storedContent);
-      const contents = item === undefined ? [] : [...own.keys()];
-      const results = areAccepted.map((isAccepted) => ({ isAccepted, contents }));
+      const concurrent = new Set(earlier?.revision === stored.revision ? earlier.contents : []);
+      if (attempt > 1) concurrent.add(storedContent);
+      const content = [...own.keys()].findLast((each) => !concurrent.has(each)) ?? storedContent;
+      const item = own.get(content);
+      if (item === undefined) return areAccepted.map((isAccepted) => ({ isAccepted, written: null }));
       // The parallel requests of a page all prolong its session. One write is enough.
-      if (item === undefined || (attempt > 1 && isSameSave(parse(stored), parse(item)))) return results;
-      if ((await this.#space.putIf(stored.revision, item)) !== null) return results;
+      const isStored = attempt > 1 && isSameSave(parse(stored), parse(item));
+      const revision = isStored ? stored.revision : await this.#space.putIf(stored.revision, item);
+      if (revision === null) continue;
+      const written = { revision, contents: content === storedContent ? [content] : [...own.keys()] };
+      return areAccepted.map((isAccepted) => ({ isAccepted, written }));
     }
     throw new QuorateError(
       'conflict',

@@ -41,9 +41,9 @@ function inOutage(commitFailure: QuorateError, failMs = timeoutMs()) {
           .add('a', nowMs)
           .then(
             () => 'done',
-            ({ code, outcome }) => `${code}, ${outcome}`,
+            (error: unknown) => (error instanceof QuorateError ? `${error.code}, ${error.outcome}` : error),
           )
-          .then((end) => (ends[nowMs] = `${end} after ${clock.nowMs() - nowMs}`));
+          .then((end) => (ends[nowMs] = `${String(end)} after ${clock.nowMs() - nowMs}`));
       }
       await nextIteration();
       clock.advance(100);

@@ -146,6 +146,13 @@ export class KeySpace {
     return succeeded ? written : null;
   }
 
+  /** Makes a write to an item under a condition that is never true, to find out whether the cluster answers writes. */
+  async writeNothing(name: string): Promise<void> {
+    const key = this.#prefix + name;
+    const never = compare(key, 'modRevision', '=', Number.MAX_SAFE_INTEGER);
+    await this.#client.transaction().if(never).then(operation.put(key, '')).commit();
+  }
+
   /** Writes in several steps if there are many. Of items with the same name, the last one counts. */
   async putMany(items: readonly Item[]): Promise<void> {
     using reservation = this.reserve(items.map(({ name }) => name));
