@@ -127,7 +127,10 @@ test('a read of a range refuses the cursor, unless its range continues there', a
           assert.equal((await read({ from: `${after}\0` }, { after: cursor })).length, 2);
           assert.equal((await read({ from: 'a/1', to: after }, { after: cursor })).length, 1);
         }
-        assert.equal((await read({ prefix }, { after: 0 })).length, 3);
+        for (const first of [0, 0n, Infinity, false, prefix, 'a0'])
+          assert.equal((await read({ from: prefix, to: 'a0' }, { after: first })).length, 3);
+        assert.equal((await read({ key: 'a/3' }, { after })).length, 1);
+        assert.equal((await read({ from: 'a/3', to: 'a0' }, { after: Object.create(null) })).length, 1);
         assert.equal((await read({ from: 'a/3', to: 'a0' }, { after: 2 })).length, 1);
         assert.equal((await read({ from: after, to: 'a0' }, { after })).length, 2);
         assert.equal((await read({ from: 'a/3', to: 'a0' }, { after: btoa(after) })).length, 1);

@@ -80,14 +80,20 @@ function isKey(value: unknown): value is string | Uint8Array {
  * prefix, and one that has the cursor strictly inside while neither bound contains it as a part.
  */
 function ignoresCursor(range: KeyRange, after: unknown): boolean {
-  const isFirstPage = isKey(after) ? after.length === 0 : Number(after) <= 0;
-  if (isFirstPage) return false;
   const [from, to] = ['from', 'to'].map((name) => bufferOf(fieldOf(range, name)));
+  if (isFirstCursor(after) || isSameKey(after, from) || isSameKey(after, to)) return false;
+  if (isGiven(fieldOf(range, 'key'))) return false;
   const isWholePrefix = from?.at(-1) === slash && isSameKey(to, afterPrefix(from));
   if (isWholePrefix || isGiven(fieldOf(range, 'prefix'))) return true;
   const cursor = bufferOf(after);
   if (cursor === null || from?.includes(cursor) || to?.includes(cursor)) return false;
   return (!from || from.compare(cursor) < 0) && (!to || to.compare(cursor) > 0);
+}
+
+/** Whether a loop would use this value for its first page, in one of the two orders. */
+function isFirstCursor(after: unknown): boolean {
+  if (typeof after === 'number' || typeof after === 'bigint') return after <= 0 || after === Infinity;
+  return after === false || (isKey(after) && after.length === 0);
 }
 
 function bufferOf(key: unknown): Buffer | null {
