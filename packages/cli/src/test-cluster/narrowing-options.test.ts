@@ -129,6 +129,8 @@ test('a read of a range refuses the cursor, unless its range continues there', a
         }
         for (const first of [0, 0n, Infinity, false, prefix, 'a0'])
           assert.equal((await read({ from: prefix, to: 'a0' }, { after: first })).length, 3);
+        for (const first of [new Date(0), [], Number.MAX_SAFE_INTEGER, prefix])
+          assert.equal((await read({ prefix }, { after: first })).length, 3);
         assert.equal((await read({ key: 'a/3' }, { after })).length, 1);
         assert.equal((await read({ from: 'a/3', to: 'a0' }, { after: Object.create(null) })).length, 1);
         assert.equal((await read({ from: 'a/3', to: 'a0' }, { after: 2 })).length, 1);

@@ -57,7 +57,7 @@ export function checkDeletion(where: string, range: KeyRange, options: unknown):
 /** Throws `invalid-argument` if a read of a range gets the cursor `after`, and the range plainly does not continue there. */
 export function checkCursor(where: string, range: KeyRange, options: unknown): void {
   const after = fieldOf(options, 'after') ?? fieldOf(range, 'after');
-  if (!isGiven(after) || !ignoresCursor(range, after)) return;
+  if (!ignoresCursor(range, after)) return;
   const advice =
     "Begin the range behind the last key, with { from: lastKey + '\\0', to }, or use values(prefix).list({ after }).";
   throw refusal(where, 'after', advice);
@@ -76,24 +76,18 @@ function isKey(value: unknown): value is string | Uint8Array {
 }
 
 /**
- * A program can derive its bounds from its cursor in any way. So only two kinds of range count as ignoring it: a whole
- * prefix, and one that has the cursor strictly inside while neither bound contains it as a part.
+ * A program can derive its bounds from its cursor in any way, and begin its loop with any value. So only a key that is
+ * not a bound counts as ignored, and only by two kinds of range: a whole prefix, and one that has the key strictly inside
+ * while neither bound contains it as a part.
  */
 function ignoresCursor(range: KeyRange, after: unknown): boolean {
-  const [from, to] = ['from', 'to'].map((name) => bufferOf(fieldOf(range, name)));
-  if (isFirstCursor(after) || isSameKey(after, from) || isSameKey(after, to)) return false;
-  if (isGiven(fieldOf(range, 'key'))) return false;
-  const isWholePrefix = from?.at(-1) === slash && isSameKey(to, afterPrefix(from));
-  if (isWholePrefix || isGiven(fieldOf(range, 'prefix'))) return true;
   const cursor = bufferOf(after);
-  if (cursor === null || from?.includes(cursor) || to?.includes(cursor)) return false;
+  if (cursor === null || cursor.length === 0 || isGiven(fieldOf(range, 'key'))) return false;
+  const [from, to, prefix] = ['from', 'to', 'prefix'].map((name) => bufferOf(fieldOf(range, name)));
+  if ([from, to, prefix].some((bound) => bound?.equals(cursor))) return false;
+  if (prefix || (from?.at(-1) === slash && isSameKey(to, afterPrefix(from)))) return true;
+  if (from?.includes(cursor) || to?.includes(cursor)) return false;
   return (!from || from.compare(cursor) < 0) && (!to || to.compare(cursor) > 0);
-}
-
-/** Whether a loop would use this value for its first page, in one of the two orders. */
-function isFirstCursor(after: unknown): boolean {
-  if (typeof after === 'number' || typeof after === 'bigint') return after <= 0 || after === Infinity;
-  return after === false || (isKey(after) && after.length === 0);
 }
 
 function bufferOf(key: unknown): Buffer | null {
