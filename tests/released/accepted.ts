@@ -25,6 +25,8 @@ const withVersions: Amendment = {
   with: "clientWrites, otherClientMethods + ' versions']",
 };
 
+const inBatches: Amendment = { replace: '/in the options/', with: '/in the options|in batches/' };
+
 const offeredCommand: Amendment = {
   replace: 'cluster-version raise"/m',
   with: 'cluster-version raise --endpoints /m',
@@ -457,6 +459,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       'a range is refused if a part of it would be lost': [
         { replace: '/must be one of/]', with: '/more than one of these forms/]' },
         { replace: '/must be one of/)', with: '/takes .*, got a string/)' },
+        inBatches,
       ],
     },
   },
@@ -586,14 +589,12 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     },
   },
   {
-    releases: ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '1.0.0'],
+    releases: ['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '1.0.0'],
     file: 'method-options.test.ts',
     kind: 'no-promise',
     reason: 'A deletion with a `limit` in its range is still refused, but the message gives other advice.',
     tests: {
-      'a range is refused if a part of it would be lost': [
-        { replace: '/in the options/', with: '/in the options|in batches/' },
-      ],
+      'a range is refused if a part of it would be lost': [inBatches],
     },
   },
 ];
