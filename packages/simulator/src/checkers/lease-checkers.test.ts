@@ -48,6 +48,15 @@ test('slow clocks do not lengthen a TTL that a new leader takes from the wall-cl
   assert(!isFine(false, 10 * second));
 });
 
+test('a key keeps its whole TTL and need not keep more, if its only leader has a slow clock', () => {
+  const isFine = (atUs: number): boolean => {
+    const end = { kind: 'expired', atUs, leader: { sinceUs: 0, clockErrorMs: 500 } } as const;
+    return checkLeasePromises([{ ...record([second]), isForKeys: true }], () => end, 0.953) === null;
+  };
+  assert(isFine(11 * second));
+  assert(!isFine(11 * second - 1));
+});
+
 test('one wrong clock among three excuses no more than the tolerance', () => {
   const errorOf = (...jumps: number[]): number =>
     clockErrorMs(

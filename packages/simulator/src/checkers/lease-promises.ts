@@ -17,8 +17,9 @@ export function checkLeasePromises(
     for (const askedUs of end === null ? [] : promisedUs) {
       const { sinceUs = 0, clockErrorMs = 0 } = end?.leader ?? {};
       const isByWallClock = isForKeys && askedUs < sinceUs;
-      // The wall-clock time advances at the true rate, even if all monotonic clocks are slow.
-      const rate = isByWallClock ? Math.max(1, fastestRate) : fastestRate;
+      // The wall-clock time advances at the true rate, even if all monotonic clocks are slow. It also gives the rest of
+      // the TTL when a put revives an emptied lease, which needs no new leader (decision 0032).
+      const rate = isForKeys ? Math.max(1, fastestRate) : fastestRate;
       const lastsUntilUs =
         askedUs + (ttlSeconds * 1_000_000) / rate - (isByWallClock ? clockErrorMs * 1000 : 0);
       if (end !== null && askedUs > end.atUs) {
