@@ -17,7 +17,7 @@ export type ContenderPlan = {
 
 const ttlSeconds = 2;
 /** Some blocks outlast the lease, so that the process goes on writing after it has lost the lock. */
-const blocksMs = [100, 500, 1_500, 3_000];
+const blocksMs = [100, 500, 1_500, 3_000, 4_000];
 
 const plan: ContenderPlan = JSON.parse(process.argv[2] ?? '');
 const { QuorateClient, QuorateError } = plan.isOld
@@ -35,7 +35,7 @@ function mayBlock(chance: number): void {
 async function count({ fencingToken, held }: current.Lock): Promise<void> {
   for (let writes = random.between(1, 3); writes > 0; writes -= 1) {
     const latest: FencedWrite | null = JSON.parse((await client.get(counterKey))?.text() ?? 'null');
-    mayBlock(0.02);
+    mayBlock(0.1);
     const write: FencedWrite = { count: (latest?.count ?? 0) + 1, fencingToken, owner: plan.name };
     await client.put(counterKey, JSON.stringify(write), { held });
     process.send?.(write);
