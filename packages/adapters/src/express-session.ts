@@ -33,11 +33,13 @@ type StoredSession = {
   readonly createRevision: number;
 };
 
-/** A call of `compareAndSet`. `generation` is the one that the stored session must have. */
-type Save = { readonly generation: string; readonly item: ReturnType<typeof toItem> };
+type SessionItem = ReturnType<typeof toItem>;
 
-/** What a batch has left in the store: the session's revision, and the contents of the saves that this write stands for. */
-type Written = { readonly revision: number; readonly contents: readonly string[] };
+/** A call of `compareAndSet`. `generation` is the one that the stored session must have. */
+type Save = { readonly generation: string; readonly item: SessionItem };
+
+/** What a batch has left in the store: the session's revision, and the saves that this write stands for. */
+type Written = { readonly revision: number; readonly items: readonly SessionItem[] };
 
 /** The result of a save. `written` is null if its batch had nothing to write. */
 type Saved = { readonly isAccepted: boolean; readonly written: Written | null };
@@ -171,8 +173,9 @@ export class QuorateSessionStore extends session.Store {
    * the write that was under way when these saves arrived.
    */
   async #saveAll(saves: readonly Save[], earlier: Written | null): Promise<Saved[]> {
+    const first = saves[0] as Save;
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
-      const stored = await this.#read((saves[0] as Save).item.sid);
+      const stored = await this.#read(first.item.sid);
       if (stored === null) return saves.map(() => ({ isAccepted: false, written: null }));
       let current = generationOf(stored);
       const areAccepted = saves.map(({ generation, item }) => {
@@ -180,12 +183,19 @@ export class QuorateSessionStore extends session.Store {
         current = generationOf(item);
         return true;
       });
+      // Most saves meet no other, and need not pay for the comparison of contents.
+      if (saves.length === 1 && areAccepted[0] && earlier === null && attempt === 1) {
+        const revision = await this.#space.putIf(stored.revision, first.item);
+        if (revision === null) continue;
+        return [{ isAccepted: true, written: { revision, items: [first.item] } }];
+      }
       const items = saves.filter((_, index) => areAccepted[index]).map((save) => save.item);
       const own = new Map(items.map((each) => [contentOf(parse(each)), each]));
       // The last save wins, unless it repeats a concurrent one: Fastify also saves a session that a request has not
       // changed. The stored session counts as a concurrent save if it was written while these saves waited.
       const storedContent = contentOf(parse(stored));
-      const concurrent = new Set(earlier?.revision === stored.revision ? earlier.contents : []);
+      const earlierItems = earlier?.revision === stored.revision ? earlier.items : [];
+      const concurrent = new Set(earlierItems.map((each) => contentOf(parse(each))));
       if (attempt > 1) concurrent.add(storedContent);
       const content = [...own.keys()].findLast((each) => !concurrent.has(each)) ?? storedContent;
       const item = own.get(content);
@@ -194,7 +204,7 @@ export class QuorateSessionStore extends session.Store {
       const isStored = attempt > 1 && isSameSave(parse(stored), parse(item));
       const revision = isStored ? stored.revision : await this.#space.putIf(stored.revision, item);
       if (revision === null) continue;
-      const written = { revision, contents: content === storedContent ? [content] : [...own.keys()] };
+      const written = { revision, items: content === storedContent ? [item] : [...own.values()] };
       return areAccepted.map((isAccepted) => ({ isAccepted, written }));
     }
     throw new QuorateError(
