@@ -1,94 +1,19 @@
-import { clusterVersionMax } from '@quorate/kv/internal';
-import type { AcceptedDifference, Amendment } from './difference.ts';
-
-const dataBelowLock =
-  'Any key below the name counted as a candidate, so data there blocked a lock for ever. ' +
-  'The test makes its rival with a plain put, while every client names a candidate after its lease.';
-const wording = 'The wording of a message has changed. The code of the error and the exit code are the same.';
-const unixEndpoint =
-  'The test uses unix:// as its example of an unknown scheme. Clients now connect to Unix sockets.';
-
-/** Makes the key that a test puts with `replace` a true candidate, which is named after its lease. */
-function candidate(replace: string, name: string, lease: number, value: string): Amendment {
-  const granted = `(await client.grantLease({ id: ${lease}n, ttlSeconds: 3_600 })).id`;
-  return { replace, with: `client.put('${name}/${lease}', '${value}', { lease: ${granted} })` };
-}
-
-const rival = candidate("client.put('job/0', 'other')", 'job', 9, 'other');
-const withProgress: Amendment = {
-  replace: "client.watch('a')",
-  with: "client.watch('a', { progress: true })",
-};
-
-const withVersions: Amendment = {
-  replace: 'clientWrites, otherClientMethods]',
-  with: "clientWrites, otherClientMethods + ' versions']",
-};
-
-const inBatches: Amendment = { replace: '/in the options/', with: '/in the options|in batches/' };
-
-const offeredCommand: Amendment = {
-  replace: 'cluster-version raise"/m',
-  with: 'cluster-version raise --endpoints /m',
-};
-
-function highestClusterVersion(release: string, version: number, ...others: Amendment[]): AcceptedDifference {
-  const texts = [
-    ' # +yes',
-    '; # is held',
-    'from 1 to #',
-    'version: #, previous: #',
-    'ersion, #)',
-    'version #,',
-  ];
-  const amendments = texts.map((text) => ({
-    replace: text.replaceAll('#', String(version)),
-    with: text.replaceAll('#', String(clusterVersionMax)),
-  }));
-  return {
-    releases: [release],
-    file: 'commands/cluster-version.test.ts',
-    kind: 'no-promise',
-    reason:
-      'The test expects the highest cluster version of its own release, and the wording of its messages.',
-    tests: {
-      'a held cluster version is shown, and raised by the command': [
-        ...amendments,
-        offeredCommand,
-        ...others,
-      ],
-    },
-  };
-}
-
-function outageMessage(release: string, owner: string): AcceptedDifference {
-  return {
-    releases: [release],
-    file: 'client/src/coordination/ownership.test.ts',
-    kind: 'no-promise',
-    reason: wording,
-    tests: {
-      'a wait ends at its time limit during an outage': [
-        {
-          replace: `'no ownership within 50 ms: ${owner}, or the cluster could not be reached'`,
-          with: '/^no ownership within 50 ms: the cluster could not be reached/',
-        },
-      ],
-    },
-  };
-}
-
-const includedNote = '/Included: 1 key of granted leases/';
-
-function exportNote(release: string, replace: string): AcceptedDifference {
-  return {
-    releases: [release],
-    file: 'commands/first-day.long.test.ts',
-    kind: 'no-promise',
-    reason: 'The note of `export` on the keys of granted leases says what happens to them today.',
-    tests: { 'commands take a lease id in both printed forms': [{ replace, with: includedNote }] },
-  };
-}
+import type { AcceptedDifference } from './difference.ts';
+import {
+  candidate,
+  dataBelowLock,
+  exportNote,
+  highestClusterVersion,
+  inBatches,
+  includedNote,
+  offeredCommand,
+  outageMessage,
+  rival,
+  unixEndpoint,
+  withProgress,
+  withVersions,
+  wording,
+} from './recurring-differences.ts';
 
 /** The changes of behaviour come first, then the wrong results, and then the details that are no promise. */
 export const acceptedDifferences: readonly AcceptedDifference[] = [
@@ -595,6 +520,29 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     reason: 'A deletion with a `limit` in its range is still refused, but the message gives other advice.',
     tests: {
       'a range is refused if a part of it would be lost': [inBatches],
+    },
+  },
+  {
+    releases: ['0.6.0', '0.7.0', '0.8.0', '0.9.0', '1.0.0'],
+    file: 'embedded/local-client.test.ts',
+    kind: 'no-promise',
+    reason:
+      'The test fails if its process stalls during a timeout of 5 ms, also on its own release. ' +
+      "The amendment stops the client's clock, as today's test does.",
+    tests: {
+      "without a majority, closing a candidacy ends the gets of the leader's function and no others": [
+        {
+          replace: "assert.equal((await commonFailure(a.client, hasty)).code, 'no-leader');",
+          with: `const { systemClock } = await import('@quorate/client/internal');
+            let stopMs = systemClock.nowMs();
+            const clock = context.mock.method(systemClock, 'nowMs', () => Math.min(performance.now(), stopMs));
+            const failure = commonFailure(a.client, hasty);
+            await Promise.resolve();
+            stopMs += 50;
+            assert.equal((await failure).code, 'no-leader');
+            clock.mock.restore();`,
+        },
+      ],
     },
   },
 ];

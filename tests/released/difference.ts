@@ -50,7 +50,8 @@ export function amend(
 
 /** Empty if there is no such test. A test ends at the first line that closes a call at the indentation of its start. */
 function textOfTest(text: string, name: string): string {
-  const literal = Math.max(...['test', 'it'].map((call) => text.indexOf(`${call}('${name}',`)));
+  const quote = name.includes("'") ? '"' : "'";
+  const literal = Math.max(...['test', 'it'].map((call) => text.indexOf(`${call}(${quote}${name}${quote},`)));
   const start = literal === -1 ? startOfTemplate(text, name) : literal;
   if (start === -1) return '';
   const indentation = text.slice(text.lastIndexOf('\n', start) + 1, start);

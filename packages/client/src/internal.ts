@@ -4,7 +4,7 @@ export { SendQueue } from '@quorate/grpc/internal/send-queue';
 export { readFittingPage } from '@quorate/protocol/internal/pages';
 /** @internal The published types leave the symbol out, so they must leave out this export too. */
 export { ownershipCountsDowntime } from './client-options.ts';
-export { lateTimerMs } from './clock.ts';
+export { lateTimerMs, systemClock } from './clock.ts';
 export { guardKey } from './coordination/key-guard.ts';
 export * from './options/option-names.ts';
 export { withUnknownOutcome } from './quorate-error.ts';

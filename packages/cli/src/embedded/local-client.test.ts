@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { freePorts } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
+import { systemClock } from '@quorate/client/internal';
 import { OperationMethod } from '@quorate/protocol/internal';
 import type { EmbeddedMember } from './embedded-member.ts';
 import { LocalConnection } from './local-client.ts';
@@ -218,8 +219,15 @@ test("without a majority, closing a candidacy ends the gets of the leader's func
   await b.close();
   const hasty = { timeoutMs: 5 };
   while ((await getAll(a.client, ['key'], hasty))[0] !== 'no-leader');
-  // The member notices the end of so short a time late, and its answer still counts.
-  assert.equal((await commonFailure(a.client, hasty)).code, 'no-leader');
+  // The member notices the end of so short a time late, and its answer still counts. The client's clock stands still until the
+  // gets are sent, and then stops within the grace period, so that a stall of this process cannot use that period up.
+  let stopMs = systemClock.nowMs();
+  const clock = context.mock.method(systemClock, 'nowMs', () => Math.min(performance.now(), stopMs));
+  const failure = commonFailure(a.client, hasty);
+  await Promise.resolve();
+  stopMs += 50;
+  assert.equal((await failure).code, 'no-leader');
+  clock.mock.restore();
   await candidacy.close();
   assert.deepEqual(new Set(own), new Set(['cancelled']));
   const last = getAll(a.client);
